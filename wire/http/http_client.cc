@@ -10,6 +10,7 @@
 
 #include <arpa/inet.h>
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include "wire/base/clock.h"
 #include "wire/base/process_singleton.h"
@@ -22,8 +23,8 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
-constexpr std::chrono::seconds kIdleTimeMax{30};  // Firewalls drop idle connections without notice.
-constexpr long kConnectionAgeSecondsMax = 300;    // A new connection checks the address and the certificate again.
+constexpr std::chrono::seconds kIdleTimeMax{4};  // Many servers close after 5 s, and firewalls give no notice.
+constexpr long kConnectionAgeSecondsMax = 300;   // A new connection checks the address and the certificate again.
 constexpr long kLargeBufferBytes = 256 << 10;
 constexpr milliseconds kPollTimeMax{1000};
 
@@ -133,10 +134,14 @@ class Transfer {
     if (!call_.checks_certificate || !call_.checks_host_name) set(CURLOPT_SSL_VERIFYHOST, 0L);
     if (call_.trusted_pem.empty() && !call_.trusts_intermediates)
       set(CURLOPT_SSL_OPTIONS, long{CURLSSLOPT_NO_PARTIALCHAIN});
+    // libcurl does not read these variables of OpenSSL.
+    const char* const file = variable("SSL_CERT_FILE");
+    const char* const directory = variable("SSL_CERT_DIR");
+    if (file != nullptr) set(CURLOPT_PROXY_CAINFO, file);
+    if (directory != nullptr) set(CURLOPT_PROXY_CAPATH, directory);
     if (call_.trusted_pem.empty() && call_.ca_file.empty()) {
-      // libcurl does not read these variables of OpenSSL.
-      if (const char* const file = variable("SSL_CERT_FILE")) set(CURLOPT_CAINFO, file);
-      if (const char* const directory = variable("SSL_CERT_DIR")) set(CURLOPT_CAPATH, directory);
+      if (file != nullptr) set(CURLOPT_CAINFO, directory != nullptr && ::access(file, R_OK) != 0 ? nullptr : file);
+      if (directory != nullptr) set(CURLOPT_CAPATH, directory);
       return;
     }
     set(CURLOPT_CAPATH, nullptr);
@@ -255,6 +260,11 @@ HttpCallResult send_http(const std::string& origin, const std::string& target, c
   auto& idle = process_singleton<IdleConnections>();
   Connection connection = idle.take(*curl, origin);
   HttpCallResult response = Transfer(*curl, call).run(origin, target, connection);
+  if (response && response->status == 408) {  // A server may have sent it while the connection was idle.
+    idle.close(origin);
+    connection = idle.take(*curl, origin);
+    response = Transfer(*curl, call).run(origin, target, connection);
+  }
   // After the loss of a server, each of its idle connections would make one more call wait for its time-out.
   if (response)
     idle.keep(origin, std::move(connection));

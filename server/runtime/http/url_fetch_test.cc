@@ -352,6 +352,15 @@ TEST_F(UrlCall, ReusesAConnectionUntilTheServerClosesIt) {
   EXPECT_EQ(server.connections(), 2);
 }
 
+TEST_F(UrlCall, RepeatsACallAfterTheTimeOutOfAnIdleConnection) {
+  const Server server([](int c, const std::string&) {
+    send(c, kEmptyObject);
+    char request[4096];
+    if (::recv(c, request, sizeof request, 0) > 0) send(c, "HTTP/1.1 408 Timeout\r\nContent-Length: 0\r\n\r\n");
+  });
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(call("http://" + server.host()), "{}");
+}
+
 TEST_F(UrlCall, LimitsTheIdleConnections) {
   std::promise<void> closed;
   const Server oldest([&](int c, const std::string&) {
