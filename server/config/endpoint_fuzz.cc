@@ -26,7 +26,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto value = parse_value(key, text);
   if (!value) return 0;
   const auto printed = to_text(*value);
-  if (!printed || trim(*printed) != *printed) return 0;
+  if (!printed || muir::trim(*printed) != *printed) return 0;
   const auto again = parse_value(key, *printed);
   if (!again || to_text(*again) != printed) std::abort();
   return 0;

@@ -63,7 +63,7 @@ std::optional<std::string> next_logical_line(Lines& lines, int& number) {
 std::optional<std::uint32_t> parse_hex4(std::string_view text) {
   std::uint32_t unit = 0;
   const bool is_valid =
-      text.size() >= 4 && std::from_chars(text.data(), text.data() + 4, unit, 16).ptr == text.data() + 4;
+      text.size() >= 4 && std::from_chars(text.begin(), text.begin() + 4, unit, 16).ptr == text.begin() + 4;
   return is_valid ? std::optional(unit) : std::nullopt;
 }
 

@@ -204,7 +204,10 @@ def follower_sync(play: Play) -> None:
 
 
 def data_directory(play: Play) -> None:
-    broker = play.start_broker(PATIENT | {"log.dirs": f"{play.folder}/one,{play.folder}/two", "metadata.log.dir": f"{play.folder}/meta"})
+    broker = Broker(play.folder / "node", "muir", PATIENT | {"log.dirs": f"{play.folder}/one,{play.folder}/two"})
+    broker.format()
+    play.adopt(broker)
+    broker.start()
     topic = play.topic().create(LOCAL)
     topic.fill(0.25)
     with play.bad_disk(broker, "pwritev", "EIO", next(play.folder.glob(f"*/events-0/{FIRST_SEGMENT}"))):

@@ -106,7 +106,7 @@ JsonResult set_quotas(ClusterConnection& cluster, const QuotaOptions& options) {
   for (const auto& [key, text] : *values) {
     const auto value = parse_number<double>(text);
     if (!value) return invalid_argument(fmt::format("{} needs a number, not '{}'.", key, text));
-    changes[key] = *value;
+    changes[key] = value;
   }
   return alter_quotas(cluster, options.entity(), changes);
 }
