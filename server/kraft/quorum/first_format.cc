@@ -9,6 +9,7 @@
 #include "server/kraft/quorum/format.h"
 #include "server/kraft/quorum/own_controller.h"
 #include "server/kraft/quorum/snapshot_file.h"
+#include "storage/log/file_names.h"
 #include "storage/log/meta_properties.h"
 #include "wire/base/uuid.h"
 
@@ -33,17 +34,20 @@ bool holds_only_first_snapshot(storage::Disk& disk, const std::string& metadata_
          });
 }
 
-// Whether there is anything in a log directory that neither `format` nor a file system has put there.  A directory that
-// cannot be read counts as used.
-bool has_data(storage::Disk& disk, const std::string& directory) {
-  const auto status = disk.status(directory).get();
-  if (status && !*status) return false;
-  const auto names = disk.list(directory).get();
+// Whether a node has used a log directory, or a directory in it, as in a volume that is mounted one level too deep.
+// Other files do not count, as in Kafka.  A directory that cannot be read counts as used.
+bool has_data(storage::Disk& disk, const std::string& path, int depth = 0) {
+  constexpr int kDepthMax = 3;
+  const auto status = disk.status(path).get();
+  if (status && (!*status || (depth > 0 && !(*status)->is_directory))) return false;
+  const auto names = disk.list(path).get();
   if (!names) return true;
   return std::ranges::any_of(*names, [&](const std::string& name) {
-    if (name == kMetadataLog) return !holds_only_first_snapshot(disk, directory + "/" + name);
-    return !name.starts_with('.') && name != "lost+found" && !name.starts_with("bootstrap.checkpoint") &&
-           !name.starts_with(storage::kMetaPropertiesFile);
+    if (name == kMetadataLog) return !holds_only_first_snapshot(disk, path + "/" + name);
+    if (name == storage::kMetaPropertiesFile) return depth > 0;
+    if (name.starts_with('.') || name == "lost+found") return false;
+    if (storage::parse_partition_directory(name) || name.ends_with("-checkpoint")) return true;
+    return depth < kDepthMax && has_data(disk, path + "/" + name, depth + 1);
   });
 }
 
