@@ -26,7 +26,7 @@ RUN apt-get update \
  && useradd --uid 1000 --gid 0 --home-dir /var/lib/kafka --no-create-home --shell /usr/sbin/nologin kafka \
  # Group 0 may write there too: platforms that choose a user of their own give it that group.
  && install --directory --owner=1000 --group=0 --mode=0775 /var/lib/kafka /var/lib/kafka/data /bitnami /bitnami/kafka \
-    /bitnami/kafka/data /etc/kafka /etc/kafka/secrets /mnt/shared/config
+    /bitnami/kafka/data /etc/kafka /etc/kafka/secrets /mnt/shared/config /tmp/kafka-logs /tmp/kraft-combined-logs
 COPY --from=program /src/build/muir /usr/local/bin/muir
 
 # The operator passes its start script as the argument, so this image has no entry point.

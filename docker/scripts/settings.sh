@@ -3,7 +3,9 @@ settings=/etc/kafka/kafka.properties
 
 # write_settings IMAGE: writes the settings that the variables make.  They may contain passwords.
 write_settings() {
-  (umask 077 && muir config --env-config="$1" >"$settings")
+  local text  # Without variables, the file is also the input.
+  text=$(muir config --env-config="$1") || return
+  (umask 077 && printf '%s\n' "$text" >"$settings")
 }
 
 # If the variables describe a broker with a ZooKeeper in its own container, makes it the only controller instead.  The

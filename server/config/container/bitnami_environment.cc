@@ -119,7 +119,7 @@ ConfigResult<EnvironmentSettings> read_bitnami_environment(Environment environme
   for (const auto& [key, value] : single_node_defaults())
     if (key.ends_with(".replication.factor") || key.ends_with(".min.isr")) settings.defaults[key] = value;
   if (const auto added = add_bitnami_tls(environment, files, settings.lines); !added) return added.error();
-  if (const auto added = add_bitnami_sasl(environment, settings); !added) return added.error();
+  if (const auto added = add_bitnami_sasl(environment, files, settings); !added) return added.error();
   if (const auto added = add_bitnami_settings(environment, settings.lines); !added) return added.error();
   return settings;
 }

@@ -89,22 +89,36 @@ void add_scram(const std::vector<std::string>& mechanisms, const std::vector<Use
     }
 }
 
+// Returns whether a mounted JAAS file has the users.  Fails if the broker would not read it.
+ConfigResult<bool> has_jaas_file(const Environment& environment, const ContainerFiles& files) {
+  constexpr std::string_view kOption = "-Djava.security.auth.login.config=";
+  std::string file = value_of(environment, "KAFKA_MOUNTED_CONF_DIR", "/bitnami/kafka/config") + "/kafka_jaas.conf";
+  if (!files.exists(file)) file = "/opt/bitnami/kafka/config/kafka_jaas.conf";
+  if (!files.exists(file)) return false;
+  if (value_of(environment, "KAFKA_OPTS").find(kOption) != std::string::npos) return true;
+  return invalid_config(
+      fmt::format("{0} would be ignored: add {1}{0} to KAFKA_OPTS, or remove the file", file, kOption));
+}
+
 }  // namespace
 
-ConfigResult<> add_bitnami_sasl(const Environment& environment, EnvironmentSettings& settings) {
+ConfigResult<> add_bitnami_sasl(const Environment& environment, const ContainerFiles& files,
+                                EnvironmentSettings& settings) {
   const std::string enabled = value_of(environment, kMechanisms, "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512");
   const std::string of_controllers = value_of(environment, "KAFKA_CFG_SASL_MECHANISM_CONTROLLER_PROTOCOL", enabled);
   const auto clients = client_users(environment);
   if (!clients) return clients.error();
   for (const BitnamiListener& listener : bitnami_listeners(environment)) {
     if (!speaks_sasl(listener.protocol)) continue;
+    const auto has_file = has_jaas_file(environment, files);
+    if (!has_file) return has_file.error();
     const bool is_controllers = listener.role == Role::controller;
     const std::string& mechanisms = is_controllers ? of_controllers : enabled;
     const std::vector<User> own = own_user(environment, listener.role);
     const std::vector<User> users = is_controllers ? std::vector<User>{} : *clients;
     auto added = settings.lines.add(kMechanisms, listener.setting("sasl.enabled.mechanisms"), mechanisms);
     for (const std::string& mechanism : split_list(mechanisms)) {
-      if (!added || !has_own_users(mechanism)) continue;
+      if (!added || *has_file || !has_own_users(mechanism)) continue;
       const std::string key = listener.setting(to_lower(mechanism) + ".sasl.jaas.config");
       added = settings.lines.add_literal(kPasswords, key, login_module(mechanism, own, users));
     }

@@ -5,14 +5,21 @@
 
 #include <fmt/format.h>
 
+#include "server/config/container/file_owner.h"
+
 namespace muir::server {
 
 ContainerFiles process_files() {
   return {[](const std::string& path) {
-            std::error_code ignored;
-            return std::filesystem::exists(path, ignored);
+            // A file in a directory without access may exist, and must not be skipped silently.
+            std::error_code error;
+            return std::filesystem::exists(path, error) || error == std::errc::permission_denied;
           },
-          [](const std::string& path) { return read_named_file(path); }};
+          [](const std::string& path) -> FileText {
+            auto text = read_named_file(path);
+            if (text) return text;
+            return FileError{text.error().message + advice_to_read(path)};
+          }};
 }
 
 ConfigResult<std::string> read_secret(const ContainerFiles& files, const std::string& variable,

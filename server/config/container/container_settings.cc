@@ -9,6 +9,7 @@
 #include "server/config/config_text.h"
 #include "server/config/container/bitnami_environment.h"
 #include "server/config/container/image_family.h"
+#include "server/config/container/image_places.h"
 #include "server/config/container/kafka_environment.h"
 #include "server/config/properties.h"
 #include "server/config/properties_writer.h"
@@ -18,12 +19,6 @@ namespace {
 
 // The nodes of apache/kafka have this id unless CLUSTER_ID is set, and many compose files rely on it.
 constexpr const char* kApacheClusterId = "5L6g3nShT-eMCtK--X86sw";
-
-// Where an image has its server.properties if somebody mounts one; empty: nowhere.
-std::string mounted_file(ImageFamily family, const Environment& environment) {
-  if (family == ImageFamily::apache) return "/mnt/shared/config/server.properties";
-  return family == ImageFamily::bitnami ? bitnami_settings_file(environment) : "";
-}
 
 // The text of the file, which is checked alone so that an error names it; empty without one.
 ConfigResult<std::string> read_file(const ContainerFiles& files, const std::string& file) {
@@ -35,6 +30,85 @@ ConfigResult<std::string> read_file(const ContainerFiles& files, const std::stri
   return *text;
 }
 
+// Returns the mounted server.properties, or "".  Fails if there is another one that would be ignored.
+ConfigResult<std::string> mounted_file(ImageFamily family, const Environment& environment,
+                                       const ContainerFiles& files) {
+  const auto own = mounted_settings(family, environment, files);
+  const auto foreign =
+      mounted_settings(family == ImageFamily::bitnami ? ImageFamily::apache : ImageFamily::bitnami, environment, files);
+  std::string used = own.empty() ? "" : own.front();
+  for (const std::string& file : foreign) {
+    if (file == used) continue;
+    if (const auto text = read_file(files, file); !text) return text.error();
+    return invalid_config(
+        fmt::format("{} would be ignored, because {} configures this node as the image of {}: remove one of the two",
+                    file, used.empty() ? "the environment" : used, to_text(family)));
+  }
+  return used;
+}
+
+// Reads the variables of apache/kafka.  The settings and ids in those of bitnami/kafka become defaults.
+ConfigResult<EnvironmentSettings> read_mixed_environment(Environment environment, const ContainerFiles& files) {
+  Environment leftovers;
+  for (const auto& [name, value] : environment)
+    for (const char* prefix :
+         {"KAFKA_CFG_", "KAFKA_KRAFT_", "KAFKA_CLUSTER_ID", "KAFKA_INITIAL_CONTROLLERS", "KAFKA_LOGS_DIRS"})
+      if (name.starts_with(prefix)) leftovers[name] = value;
+  for (const auto& [name, value] : leftovers) environment.erase(name);
+  const auto of_bitnami = read_bitnami_environment(std::move(leftovers), files, false);
+  if (!of_bitnami) return of_bitnami.error();
+  const auto keys = parse_properties(of_bitnami->lines.text());
+  if (!keys) return keys.error();
+  auto settings = read_kafka_environment(std::move(environment), files);
+  if (!settings) return settings;
+  for (const auto& [key, value] : *keys) settings->defaults[key] = value;
+  if (!settings->cluster_id) settings->cluster_id = of_bitnami->cluster_id;
+  settings->initial_controllers = of_bitnami->initial_controllers;
+  settings->unused.insert(settings->unused.end(), of_bitnami->unused.begin(), of_bitnami->unused.end());
+  return settings;
+}
+
+ConfigResult<EnvironmentSettings> read_variables(const FamilyChoice& choice, const Environment& environment,
+                                                 const ContainerFiles& files, bool has_file) {
+  if (choice.family == ImageFamily::bitnami) return read_bitnami_environment(environment, files, has_file);
+  return choice.has_bitnami_leftovers ? read_mixed_environment(environment, files)
+                                      : read_kafka_environment(environment, files);
+}
+
+bool names_log_directory(const std::string& text, const std::vector<std::string>& overrides) {
+  auto keys = parse_properties(text);
+  if (keys) keys = with_overrides(std::move(*keys), overrides);
+  return keys && (keys->contains("log.dirs") || keys->contains("log.dir"));
+}
+
+// Replaces the default log directory in `given` by the one with the data, or checks the configured ones.  Only a
+// variable or an override may select a new directory beside existing data: files often keep the directory of an
+// example.
+ConfigResult<> locate_data(const std::string& file_text, const VariableLines& lines,
+                           const std::vector<std::string>& overrides, const ContainerFiles& files,
+                           GivenSettings& given) {
+  std::string& log_dir = given.keys["log.dir"];
+  const bool is_explicit = names_log_directory(lines.text(), overrides);
+  if (is_explicit || given.keys.contains("log.dirs") || !is_image_log_directory(log_dir) ||
+      names_log_directory(file_text, {})) {
+    auto checked = check_no_other_data(split_list(setting_or(given.keys, "log.dirs", log_dir)), files);
+    if (checked || !is_explicit) return checked;
+    given.warnings.push_back(checked.error().message);
+    return {};
+  }
+  const auto chosen = choose_log_directory(log_dir, files);
+  if (!chosen) return chosen.error();
+  log_dir = *chosen;
+  return {};
+}
+
+void warn_of_unread(const std::vector<std::string>& found, const std::string& used,
+                    std::vector<std::string>& warnings) {
+  for (const std::string& file : found)
+    if (file != used && file != kGeneratedSettings)
+      warnings.push_back(fmt::format("The settings file {} has no effect, because other settings have priority", file));
+}
+
 void warn_of_unused(const std::vector<std::string>& unused, const std::string& file,
                     std::vector<std::string>& warnings) {
   if (unused.empty()) return;
@@ -42,9 +116,9 @@ void warn_of_unused(const std::vector<std::string>& unused, const std::string& f
   warnings.push_back(fmt::format("Environment variables without effect{}: {}", why, join(unused, ", ")));
 }
 
-std::string describe(const FamilyChoice& choice) {
+std::string describe(const FamilyChoice& choice, const std::string& file) {
   const std::string why = choice.variable.empty() ? "" : fmt::format(" because {} is set", choice.variable);
-  return fmt::format("{}{}", to_text(choice.family), why);
+  return fmt::format("{}{}{}", to_text(choice.family), why, file.empty() ? "" : ", with " + file);
 }
 
 }  // namespace
@@ -53,25 +127,33 @@ ConfigResult<ContainerSettings> read_container_settings(const std::string& famil
                                                         const ContainerFiles& files,
                                                         const std::optional<std::string>& file,
                                                         const std::vector<std::string>& overrides) {
-  const auto choice = choose_family(family, environment);
+  const auto choice = choose_family(family, environment, files);
   if (!choice) return choice.error();
-  const std::string mounted = mounted_file(choice->family, environment);
-  const std::string used = file.value_or(!mounted.empty() && files.exists(mounted) ? mounted : "");
+  const auto mounted = file ? ConfigResult<std::string>(*file) : mounted_file(choice->family, environment, files);
+  if (!mounted) return mounted.error();
+  auto variables = read_variables(*choice, environment, files, !mounted->empty());
+  if (!variables) return variables.error();
+  const auto fallbacks = fallback_settings(files);
+  const bool needs_fallback = mounted->empty() && variables->lines.text().empty() && !fallbacks.empty();
+  const std::string used = needs_fallback ? fallbacks.front() : *mounted;
   const auto text = read_file(files, used);
   if (!text) return text.error();
 
-  auto variables = choice->family == ImageFamily::bitnami ? read_bitnami_environment(environment, files, !used.empty())
-                                                          : read_kafka_environment(environment, files);
-  if (!variables) return variables.error();
   const bool has_no_settings = trim(*text + variables->lines.text()).empty();
   if (has_no_settings) variables->defaults.merge(single_node_defaults());
   const std::string whole = write_properties(variables->defaults) + *text + "\n" + variables->lines.text();
   auto given = read_settings_text(used.empty() ? "the environment" : used, whole, overrides);
   if (!given) return invalid_config(variables->lines.name_variables(given.error().message));
+  if (const auto located = locate_data(*text, variables->lines, overrides, files, *given); !located)
+    return located.error();
+  if (!file) {
+    warn_of_unread(mounted_settings(choice->family, environment, files), used, given->warnings);
+    warn_of_unread(fallbacks, used, given->warnings);
+  }
   warn_of_unused(variables->unused, used, given->warnings);
   ContainerSettings settings{std::move(*given),
                              std::move(variables->lines),
-                             describe(*choice),
+                             describe(*choice, used),
                              std::move(variables->cluster_id),
                              std::move(variables->add_scram),
                              std::move(variables->initial_controllers)};

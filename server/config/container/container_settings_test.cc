@@ -65,6 +65,39 @@ TEST(ContainerSettings, BitnamiTakesAMountedFileAlone) {
               ElementsAre(AllOf(HasSubstr("KAFKA_CFG_NODE_ID"), HasSubstr("/bitnami/kafka/config"))));
 }
 
+TEST(ContainerSettings, LeftoversOfBitnamiHaveTheLowestPriority) {
+  const auto settings = read("auto",
+                             {{"KAFKA_PROCESS_ROLES", "broker"},
+                              {"KAFKA_CFG_NODE_ID", "2"},
+                              {"KAFKA_CFG_LOG_DIRS", "/data"},
+                              {"KAFKA_KRAFT_CLUSTER_ID", "abc"}},
+                             {{kMounted, "node.id=1"}});
+  const ConfigMap expected = {
+      {"process.roles", "broker"}, {"node.id", "1"}, {"log.dirs", "/data"}, {"log.dir", "/var/lib/kafka/data"}};
+  EXPECT_EQ(settings.given.keys, expected);
+  EXPECT_EQ(settings.cluster_id, "abc");
+}
+
+TEST(ContainerSettings, OutsideOfTheImageTheFilesOfAnotherBrokerAreNotUsed) {
+  const ConfigMap files = {{"/tmp/kafka-logs/meta.properties", ""},
+                           {"/opt/kafka/config/server.properties", "node.id=7"},
+                           {"/etc/kafka/server.properties", "node.id=7"}};
+  EXPECT_EQ(read("auto", {}, files).given.keys, read("auto", {}).given.keys);
+}
+
+TEST(ContainerSettings, ANewNodePrefersAMountedVolumeToAnAnonymousOne) {
+  const auto directory = [](const std::string& volume, const std::string& other) {
+    const std::string mounts =
+        "1 0 0:1 / / rw\n2 1 8:1 /volumes/" + volume + "/_data /var/lib/kafka/data rw\n3 1 8:1 /x " + other + " rw\n";
+    return read("auto", {}, {{"/usr/local/bin/muir-entrypoint", ""}, {"/proc/self/mountinfo", mounts}})
+        .given.keys.at("log.dir");
+  };
+  const std::string anonymous(64, 'a');
+  EXPECT_EQ(directory(anonymous, "/bitnami"), "/bitnami/kafka/data");
+  EXPECT_EQ(directory(anonymous, "/tmp"), "/var/lib/kafka/data");
+  EXPECT_EQ(directory("named", "/bitnami"), "/var/lib/kafka/data");
+}
+
 TEST(ContainerSettings, SayWhoseVariablesWereRead) {
   EXPECT_EQ(read("auto", {{"KAFKA_CFG_NODE_ID", "2"}}).origin, "bitnami because KAFKA_CFG_NODE_ID is set");
   EXPECT_EQ(read("confluent", {}).origin, "confluent");

@@ -5,6 +5,9 @@
 
 #include <fmt/format.h>
 
+#include "server/config/config_text.h"
+#include "server/config/container/image_places.h"
+
 namespace muir::server {
 namespace {
 
@@ -16,6 +19,7 @@ constexpr std::string_view kOfBitnami[] = {
     "KAFKA_TLS_",         "KAFKA_KRAFT_",       "KAFKA_ENABLE_KRAFT",     "ALLOW_PLAINTEXT_LISTENER",
     "KAFKA_CERTIFICATE_", "BITNAMI_",           "KAFKA_MOUNTED_",
 };
+constexpr std::string_view kOfBitnamiSecurity[] = {"KAFKA_CLIENT_PASSWORDS", "KAFKA_TLS_", "KAFKA_CERTIFICATE_"};
 constexpr std::string_view kOfConfluent[] = {"CONFLUENT_", "KAFKA_CONFLUENT_"};
 
 // The first variable whose name begins with one of `prefixes`, or "".
@@ -27,13 +31,40 @@ std::string find_prefixed(const Environment& environment, std::span<const std::s
   return at == environment.end() ? "" : at->first;
 }
 
-FamilyChoice guess_family(const Environment& environment) {
-  if (const std::string variable = find_prefixed(environment, kOfBitnami); !variable.empty())
-    return {ImageFamily::bitnami, variable};
+// Returns a variable of bitnami/kafka without which the node would have no roles or listeners, or "".
+std::string find_essential_of_bitnami(const Environment& environment) {
+  for (const std::string name : {"PROCESS_ROLES", "CONTROLLER_LISTENER_NAMES", "LISTENERS"})
+    if (environment.contains("KAFKA_CFG_" + name) && !environment.contains("KAFKA_" + name)) return "KAFKA_CFG_" + name;
+  return {};
+}
+
+bool names_secure_listener(const Environment::value_type& variable) {
+  if (!variable.first.ends_with("_LISTENERS") && !variable.first.ends_with("_PROTOCOL_MAP")) return false;
+  const std::string value = to_upper(variable.second);
+  return value.find("SSL") != std::string::npos || value.find("SASL") != std::string::npos;
+}
+
+ConfigResult<FamilyChoice> guess_family(const Environment& environment, const ContainerFiles& files) {
+  if (const std::string variable = find_essential_of_bitnami(environment); !variable.empty())
+    return FamilyChoice{ImageFamily::bitnami, variable};
+  const std::string of_bitnami = find_prefixed(environment, kOfBitnami);
+  const bool has_variable = !of_bitnami.empty();
+  const bool has_file = !mounted_settings(ImageFamily::bitnami, environment, files).empty();
+  const bool suggests_apache =
+      environment.contains("KAFKA_PROCESS_ROLES") || !mounted_settings(ImageFamily::apache, environment, files).empty();
+  if (suggests_apache ? has_variable && has_file : has_variable || has_file)
+    return FamilyChoice{ImageFamily::bitnami, of_bitnami};
+
+  const std::string ignored = find_prefixed(environment, kOfBitnamiSecurity);
+  if (!ignored.empty() && std::ranges::any_of(environment, names_secure_listener))
+    return invalid_config(
+        fmt::format("{} is a variable of bitnami/kafka, but the other settings are for apache/kafka: remove it, or use "
+                    "KAFKA_CFG_PROCESS_ROLES in place of KAFKA_PROCESS_ROLES",
+                    ignored));
   if (const std::string variable = find_prefixed(environment, kOfConfluent); !variable.empty())
-    return {ImageFamily::confluent, variable};
-  constexpr std::string_view kOfAll[] = {"KAFKA_"};
-  return {ImageFamily::apache, find_prefixed(environment, kOfAll)};
+    return FamilyChoice{ImageFamily::confluent, variable, has_variable};
+  constexpr std::string_view kOfApache[] = {"KAFKA_NODE_ID", "KAFKA_PROCESS_ROLES"};
+  return FamilyChoice{ImageFamily::apache, find_prefixed(environment, kOfApache), has_variable};
 }
 
 }  // namespace
@@ -43,8 +74,9 @@ std::string_view to_text(ImageFamily family) {
   return kNames[static_cast<std::size_t>(family)];
 }
 
-ConfigResult<FamilyChoice> choose_family(std::string_view name, const Environment& environment) {
-  if (name == "auto") return guess_family(environment);
+ConfigResult<FamilyChoice> choose_family(std::string_view name, const Environment& environment,
+                                         const ContainerFiles& files) {
+  if (name == "auto") return guess_family(environment, files);
   const auto family = std::ranges::find(kFamilies, name, [](ImageFamily one) { return to_text(one); });
   if (family == std::end(kFamilies))
     return invalid_config(fmt::format("--env-config {} is not valid: use apache, confluent, bitnami or auto", name));

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "server/config/container/variable_lines.h"
+#include "server/config/container/container_files.h"
 
 namespace muir::server {
 
@@ -17,14 +17,17 @@ enum class ImageFamily : std::uint8_t {
 
 std::string_view to_text(ImageFamily family);
 
-// The image whose variables these are, and the variable that shows it; empty if none does.
+// The image that a container was configured for.
 struct FamilyChoice {
   ImageFamily family = ImageFamily::apache;
-  std::string variable;
+  std::string variable;                // The variable that shows it, if any.
+  bool has_bitnami_leftovers = false;  // `auto` has chosen another image although a variable of bitnami/kafka is set.
 };
 
-// Returns the family that `name` names, or for `auto` the one that the variables suggest: apache unless a variable is
-// one of another image's.  Fails on any other name.
-ConfigResult<FamilyChoice> choose_family(std::string_view name, const Environment& environment);
+// Returns the family that `name` names.  For `auto`, the variables with the node's roles and listeners decide, or the
+// place of a mounted file.  Other variables count only without these, because compose files often keep some of an
+// earlier image.  Fails on any other name, and if the choice would ignore users or certificates.
+ConfigResult<FamilyChoice> choose_family(std::string_view name, const Environment& environment,
+                                         const ContainerFiles& files);
 
 }  // namespace muir::server
