@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "server/config/container/file_owner.h"
 #include "server/config/protection.h"
 #include "server/kraft/quorum/credential_files.h"
 #include "server/kraft/quorum/first_format.h"
@@ -69,6 +70,13 @@ void serve_until_signal(Node& node, InPlaceUpgrade& upgrade, sigset_t signals) {
   }
 }
 
+// Prints why the node failed, and the remedy if its files belong to another user.  Returns the exit code.
+int fail_with_advice(const std::string& why, const BrokerConfig& config) {
+  std::vector<std::string> directories = config.log_dirs;
+  directories.push_back(config.metadata_log_dir);
+  return fail(why + advice_to_write(directories));
+}
+
 int start_and_serve(const BrokerArguments& arguments, InPlaceUpgrade& upgrade) {
   auto loaded = load_configuration(arguments.source);
   if (!loaded) return fail(loaded.error().message);
@@ -78,10 +86,10 @@ int start_and_serve(const BrokerArguments& arguments, InPlaceUpgrade& upgrade) {
   storage::PosixDisk disk(holds_credentials);
   if (arguments.format_if_needed || arguments.source.is_embedded()) {
     const auto formatted = format_if_needed(disk, *loaded);
-    if (!formatted) return fail(formatted.error().message);
+    if (!formatted) return fail_with_advice(formatted.error().message, *config);
   }
   auto directories = open_storage_directories(disk, *config);
-  if (!directories) return fail(directories.error().message);
+  if (!directories) return fail_with_advice(directories.error().message, *config);
   warn_of_other_cluster(loaded->new_cluster, directories->cluster_id);
 
   const sigset_t signals = stop_signals();
@@ -98,14 +106,16 @@ int start_and_serve(const BrokerArguments& arguments, InPlaceUpgrade& upgrade) {
   const auto started = node.start();
   if (!started) {
     node.stop();
-    return is_stop_requested() && !has_failed ? 0 : fail(started.error().message);
+    return is_stop_requested() && !has_failed ? 0 : fail_with_advice(started.error().message, shown);
   }
   if (arguments.source.is_embedded()) print_welcome(node, shown);
   notify("READY=1\nSTATUS=Serving clients at " + node.address());
   upgrade.report_start();
   serve_until_signal(node, upgrade, signals);
   node.stop();
-  return has_failed ? 1 : 0;
+  if (!has_failed) return 0;
+  const std::string advice = advice_to_write(shown.log_dirs);
+  return advice.empty() ? 1 : fail("The node has failed" + advice);
 }
 
 }  // namespace
