@@ -31,12 +31,16 @@ def entering(root: pathlib.Path, user: str, directory: str, volumes: dict[pathli
 
 
 class ImageContainer(Container):
-    """A container of the image, with folders of this machine mounted."""
+    """A container of the image, with folders and files of this machine mounted."""
 
     def __init__(self, image: Image, volumes: dict[pathlib.Path, str], variables: dict[str, str], log: pathlib.Path) -> None:
         self.image = image
         root = image.new_root()
         (root / "etc/hosts").write_text("127.0.0.1 localhost kafka\n")
+        for source, path in volumes.items():
+            target = root / path.lstrip("/")
+            (target if source.is_dir() else target.parent).mkdir(parents=True, exist_ok=True)
+            target.touch()
         enter = entering(root, image.user, image.directory, volumes)
         super().__init__([*enter, "muir"], {**image.environment, **variables}, log)
         self.enter = enter

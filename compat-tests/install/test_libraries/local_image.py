@@ -25,6 +25,7 @@ class LocalImage:
         self.user = last_in_dockerfile(r"^USER (.*)")
         self.entry_point: list[str] = json.loads(last_in_dockerfile(r"^ENTRYPOINT (.*)"))
         self.arguments: list[str] = json.loads(last_in_dockerfile(r"^CMD (.*)"))
+        self.command = self.entry_point + self.arguments
         self.health: list[str] = json.loads(last_in_dockerfile(r"^HEALTHCHECK .* CMD (.*)"))
         self.directory = last_in_dockerfile(r"^WORKDIR (.*)")
         self.environment = {"PATH": "/usr/local/bin:/usr/sbin:/usr/bin"}
