@@ -30,23 +30,20 @@ Texts gather_broker_texts() {
   return texts;
 }
 
+template <class Table>
+const Table& table_of_resource(ResourceType resource, const Table& broker, const Table& topic, const Table& group,
+                               const Table& client_metrics) {
+  static const Table none;
+  if (resource == ResourceType::BROKER) return broker;
+  if (resource == ResourceType::TOPIC) return topic;
+  if (resource == ResourceType::GROUP) return group;
+  return resource == ResourceType::CLIENT_METRICS ? client_metrics : none;
+}
+
 const Texts& texts_of(ResourceType resource) {
   static const Texts broker = gather_broker_texts(), topic = gather({detail::topic_texts()}),
-                     group = gather({detail::group_texts()}), client_metrics = gather({detail::client_metrics_texts()}),
-                     none;
-  switch (resource) {
-    case ResourceType::BROKER:
-      return broker;
-    case ResourceType::TOPIC:
-      return topic;
-    case ResourceType::GROUP:
-      return group;
-    case ResourceType::CLIENT_METRICS:
-      return client_metrics;
-    case ResourceType::BROKER_LOGGER:
-      return none;
-  }
-  return none;
+                     group = gather({detail::group_texts()}), client_metrics = gather({detail::client_metrics_texts()});
+  return table_of_resource(resource, broker, topic, group, client_metrics);
 }
 
 using Documentation = std::map<std::string, std::string, std::less<>>;
@@ -62,20 +59,8 @@ const Documentation& documentation_of(ResourceType resource) {
   static const Documentation broker = document(ResourceType::BROKER, {broker_keys(), muir_keys()}),
                              topic = document(ResourceType::TOPIC, {topic_keys()}),
                              group = document(ResourceType::GROUP, {group_keys()}),
-                             client_metrics = document(ResourceType::CLIENT_METRICS, {client_metrics_keys()}), none;
-  switch (resource) {
-    case ResourceType::BROKER:
-      return broker;
-    case ResourceType::TOPIC:
-      return topic;
-    case ResourceType::GROUP:
-      return group;
-    case ResourceType::CLIENT_METRICS:
-      return client_metrics;
-    case ResourceType::BROKER_LOGGER:
-      return none;
-  }
-  return none;
+                             client_metrics = document(ResourceType::CLIENT_METRICS, {client_metrics_keys()});
+  return table_of_resource(resource, broker, topic, group, client_metrics);
 }
 
 }  // namespace

@@ -1,7 +1,6 @@
 #include "server/config/reconfiguration.h"
 
 #include <algorithm>
-#include <charconv>
 #include <string_view>
 
 #include <fmt/format.h>
@@ -14,6 +13,7 @@
 #include "server/config/protection.h"
 #include "server/config/sasl_oauth.h"
 #include "server/config/tiered_retention.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::server {
 namespace {
@@ -61,10 +61,7 @@ ConfigResult<> check_cleaner(const BrokerConfig& current, const BrokerConfig& ne
 }
 
 std::int64_t number(const BrokerConfig& config, std::string_view key) {
-  const std::string text = config.value(key).value_or("");
-  std::int64_t value = -1;
-  std::from_chars(text.data(), text.data() + text.size(), value);
-  return value;
+  return parse_number<std::int64_t>(config.value(key).value_or("")).value_or(-1);
 }
 
 // log.retention.ms, or what minutes or hours stand in for it; -1: for ever.

@@ -34,18 +34,18 @@ constexpr std::chrono::seconds kMoveAfterRequestMax{1};
 // Logs one line for each failed attempt.  A rate limiter drops lines if there are too many.
 void note_refusal(const Session& session, std::string_view why, std::string_view reason) {
   static thread_local LogRateLimiter limiter;
-  std::uint64_t left_out = 0;
-  if (!limiter.admits(Shard::current()->clock().now(), &left_out)) return;
+  if (!limiter.admits(Shard::current()->clock().now())) return;
   log_info("Failed authentication", field("client", session.client()), field("listener", session.listener_name),
-           tenant_field(session), field("why", why), field("reason", reason), field("not_logged_before", left_out));
+           tenant_field(session), field("why", why), field("reason", reason),
+           field("not_logged_before", limiter.left_out()));
 }
 
 void note_slowness(const Session& session, std::string_view what) {
   static thread_local LogRateLimiter limiter;
-  std::uint64_t left_out = 0;
-  if (!limiter.admits(Shard::current()->clock().now(), &left_out)) return;
+  if (!limiter.admits(Shard::current()->clock().now())) return;
   log_info("Closing connection: the client is too slow", field("in", what), field("client", session.client()),
-           field("listener", session.listener_name), tenant_field(session), field("not_logged_before", left_out));
+           field("listener", session.listener_name), tenant_field(session),
+           field("not_logged_before", limiter.left_out()));
 }
 
 // Returns whether the client is authenticated, and belongs to a tenant if its listener has tenants.

@@ -63,11 +63,10 @@ Error refuse(const Session& session, std::string_view why, std::optional<Target>
 // The clients of a suspended tenant come again and again, so the log has only some of them.
 Error refuse_client(const Session& session, std::string_view why) {
   static thread_local LogRateLimiter limiter;
-  std::uint64_t left_out = 0;
-  if (limiter.admits(Shard::current()->clock().now(), &left_out)) {
+  if (limiter.admits(Shard::current()->clock().now())) {
     log_info("Closing connection: no tenant admits it", field("why", why), field("client", session.client()),
              field("listener", session.listener_name), field("server_name", session.server_name),
-             field("principal", session.principal.to_string()), field("not_logged_before", left_out));
+             field("principal", session.principal.to_string()), field("not_logged_before", limiter.left_out()));
   }
   return NetErrc::unauthenticated;
 }

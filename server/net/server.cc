@@ -353,10 +353,9 @@ bool NetServer::may_open(const ListeningSocket::Accepted& accepted, const Listen
     return false;
   }
   if (quota.opened(listener.name(), accepted.peer.host)) return true;
-  std::uint64_t left_out = 0;
-  if (refusals_pace_.admits(now, &left_out)) {
+  if (refusals_pace_.admits(now)) {
     log_warn("Refused connection: too many connections from this address", field("client", accepted.peer.host),
-             field("listener", listener.name()), field("not_logged_before", left_out));
+             field("listener", listener.name()), field("not_logged_before", refusals_pace_.left_out()));
   }
   ::close(accepted.fd);
   return false;
@@ -392,11 +391,10 @@ Task<void> NetServer::deal_after_header(ListeningSocket::Accepted accepted, List
 // Closes a connection that has not named its client.  Logs the reason, if there is one.
 void NetServer::refuse_proxied(const ListeningSocket::Accepted& accepted, const Listener& listener,
                                std::string_view why) {
-  std::uint64_t left_out = 0;
-  if (!why.empty() && header_refusals_limiter_.admits(acceptor_.clock().now(), &left_out)) {
+  if (!why.empty() && header_refusals_limiter_.admits(acceptor_.clock().now())) {
     log_warn("Refused connection: the listener requires the PROXY protocol", field("why", why),
              field("peer", accepted.peer.host), field("listener", listener.name()),
-             field("not_logged_before", left_out));
+             field("not_logged_before", header_refusals_limiter_.left_out()));
   }
   ::close(accepted.fd);
 }
@@ -429,10 +427,9 @@ Task<void> NetServer::deal(ListeningSocket::Accepted accepted, const Listener& l
   ShardChoice::Work serve_there = [this, connection](std::size_t shard) { begin_serving(*homes_[shard], *connection); };
   const bool is_served = co_await choice_.run(std::move(serve_there));
   if (is_served) co_return close_excess();
-  std::uint64_t left_out = 0;
-  if (refusals_pace_.admits(acceptor_.clock().now(), &left_out))
+  if (refusals_pace_.admits(acceptor_.clock().now()))
     log_warn("Refused connection: no shard responds", field("client", accepted.peer.host),
-             field("not_logged_before", left_out));
+             field("not_logged_before", refusals_pace_.left_out()));
   ::close(accepted.fd);
   quota_of(listener.is_controller_listener).closed(listener.name(), accepted.peer.host);
   one_has_closed();

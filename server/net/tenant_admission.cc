@@ -33,13 +33,12 @@ std::int32_t affordable_connections() {
 // The client gets no TLS alert, because a Java client never tries again after one.
 Error reject_handshake(const Session& session, const Tenant* tenant, std::string_view why) {
   static thread_local LogRateLimiter limiter;
-  std::uint64_t left_out = 0;
   if (session.is_closed) return NetErrc::closed_by_us;
   count_event(session.listener_name, ChannelEvent::failed_logins);
-  if (limiter.admits(Shard::current()->clock().now(), &left_out)) {
+  if (limiter.admits(Shard::current()->clock().now())) {
     log_info("Rejected a TLS connection", field("why", why), field("client", session.client()),
              field("listener", session.listener_name), tenant != nullptr ? field("tenant", tenant->name()) : LogField{},
-             field("not_logged_before", left_out));
+             field("not_logged_before", limiter.left_out()));
   }
   return NetErrc::closed_by_us;
 }

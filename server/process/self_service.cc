@@ -137,9 +137,9 @@ void SelfService::connect_console(const User& user, const std::string& peer, Con
 
 void SelfService::log_connection_failure(std::string_view why) {
   const std::lock_guard lock(log_mutex_);
-  if (std::uint64_t left_out = 0; log_limiter_.admits(sources_.services.clock.now(), &left_out)) {
+  if (log_limiter_.admits(sources_.services.clock.now())) {
     log_warn("Failed to connect a tenant's console to the inter-broker listener", field("why", why),
-             field("not_logged_before", left_out));
+             field("not_logged_before", log_limiter_.left_out()));
   }
 }
 

@@ -183,8 +183,8 @@ ConfigResult<> SharedServer::open_network() {
       make_voter_probe(NodeDialer(controller_shard, &logins, controller_security, of_probe), timeout));
   quorum->set_leader_listener([this] { note_leader(); });
   quorum->set_violation_listener([this, limiter = LogRateLimiter()](const std::string& what) mutable {
-    if (std::uint64_t left_out = 0; limiter.admits(clock.now(), &left_out))
-      log_error("The metadata quorum is inconsistent", field("what", what), field("left_out", left_out));
+    if (limiter.admits(clock.now()))
+      log_error("The metadata quorum is inconsistent", field("what", what), field("left_out", limiter.left_out()));
   });
   RemoteController::Settings remote;
   remote.request_timeout = config->controller_socket_timeout_ms;

@@ -85,10 +85,9 @@ void add_former_brokers(const Route& route, Instant now, wire::MetadataResponse&
 
 void report_unlisted(const Session& session, NodeId node) {
   static thread_local LogRateLimiter limiter;
-  std::uint64_t left_out = 0;
-  if (!limiter.admits(Shard::current()->clock().now(), &left_out)) return;
+  if (!limiter.admits(Shard::current()->clock().now())) return;
   log_error("Left a broker out of a response: add its id to muir.proxy.node.ids", field("node", node.value),
-            field("listener", session.listener_name), field("not_logged_before", left_out));
+            field("listener", session.listener_name), field("not_logged_before", limiter.left_out()));
 }
 
 // One request on its way to the broker, and its response on the way back.  The context outlives it.

@@ -26,13 +26,12 @@ void OldClientLog::report(RequestContext& ctx, GateFindings& findings) {
       fmt::format("{} {} {} {} {}", api, place, session.client_host, session.principal.name, client_id));
   findings.add_old_client(
       fmt::format("client.id={} host={} api={} version={}", client_id, session.client_host, api, ctx.api_version), now);
-  std::uint64_t left_out = 0;
-  if (logged_.contains(client) || !limiter_.admits(now, &left_out)) return;
+  if (logged_.contains(client) || !limiter_.admits(now)) return;
   logged_.insert(client);
   log_warn("Client uses an API version that Kafka 4.0 has removed", field("api", api),
            field("version", ctx.api_version), field("client_id", client_id), field("client", session.client()),
            field("principal", session.principal.to_string()), field("listener", session.listener_name),
-           tenant_field(session), field("not_logged_before", left_out));
+           tenant_field(session), field("not_logged_before", limiter_.left_out()));
 }
 
 }  // namespace muir::server

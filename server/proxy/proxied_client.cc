@@ -156,11 +156,10 @@ void ProxiedClient::account_for_silent_writes() {
 
 void ProxiedClient::log_failure(std::string_view event, const NodeError& why) const {
   static thread_local LogRateLimiter limiter;
-  std::uint64_t left_out = 0;
-  if (has_ended_ || !limiter.admits(services_.clock.now(), &left_out)) return;
+  if (has_ended_ || !limiter.admits(services_.clock.now())) return;
   log_warn(event, field("why", why.message), field("client", session_.client()),
            field("listener", session_.listener_name), tenant_field(session_),
-           field("node", node_.value_or(kNoNode).value), field("not_logged_before", left_out));
+           field("node", node_.value_or(kNoNode).value), field("not_logged_before", limiter.left_out()));
 }
 
 Error ProxiedClient::fail(const NodeError& why) {

@@ -38,11 +38,10 @@ std::optional<auth::Decision> decide_remotely(const RequestContext& ctx, const a
   if (verdict == Verdict::allowed || verdict == Verdict::denied)
     return auth::Decision{verdict == Verdict::allowed, Rule::remote};
   static thread_local LogRateLimiter limiter;
-  std::uint64_t left_out = 0;
-  if (verdict == Verdict::not_loaded && limiter.admits(system_clock().now(), &left_out)) {
+  if (verdict == Verdict::not_loaded && limiter.admits(system_clock().now())) {
     log_warn("Denied an action whose verdict was not loaded", field("api", wire::name(ctx.api_key)),
              field("operation", auth::name(operation)), field("resource_type", auth::name(resource.type)),
-             field("not_logged_before", left_out));
+             field("not_logged_before", limiter.left_out()));
   }
   return auth::Decision{verdict == Verdict::allowed_on_error, Rule::no_verdict};
 }

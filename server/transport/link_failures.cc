@@ -8,8 +8,7 @@ bool LinkFailures::note_failure(const NodeAddress& address, const std::string& r
   const std::lock_guard lock(mutex_);
   Failure& failure = by_address_[address.to_string()];
   if (failure.reason != reason) failure = {reason, now};
-  std::uint64_t left_out = 0;
-  if (now < failure.next_line || !limiter_.admits(now, &left_out)) return false;
+  if (now < failure.next_line || !limiter_.admits(now)) return false;
   failure.next_line = now + kRepeatInterval;
   return true;
 }

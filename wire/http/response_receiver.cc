@@ -4,14 +4,9 @@
 #include <cctype>
 
 #include "wire/base/java_integer.h"
+#include "wire/base/text.h"
 
 namespace muir {
-
-std::string_view without_blanks(std::string_view text) {
-  constexpr std::string_view kBlanks = " \t\r\n";
-  text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
-  return text.substr(0, text.find_last_not_of(kBlanks) + 1);
-}
 
 bool ResponseReceiver::add_header(std::string_view line) {
   header_bytes_ += line.size();
@@ -22,14 +17,14 @@ bool ResponseReceiver::add_header(std::string_view line) {
     line.remove_prefix(line.find(' ') + 1);
     const std::string_view digits = line.substr(0, 3);
     response_.status = parse_java_integer<int>(digits).value_or(0);
-    response_.reason = without_blanks(line.substr(digits.size()));
+    response_.reason = trim(line.substr(digits.size()));
     std::erase_if(response_.reason, [](unsigned char letter) { return letter < ' '; });
   } else if (line == "\r\n" || line == "\n") {
     has_all_headers_ = true;
   } else if (const auto colon = line.find(':'); colon != std::string_view::npos) {
     std::string name(line.substr(0, colon));
     for (char& letter : name) letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
-    response_.headers[name] = without_blanks(line.substr(colon + 1));
+    response_.headers[name] = trim(line.substr(colon + 1));
     if (name == "content-length")
       content_length_ = parse_java_integer<std::int64_t>(response_.headers[name]).value_or(0);
   }

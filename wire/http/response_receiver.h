@@ -29,7 +29,4 @@ class ResponseReceiver {
   HttpCallResponse response_;
 };
 
-// Returns `text` without spaces, tabs and line ends around it.
-std::string_view without_blanks(std::string_view text);
-
 }  // namespace muir

@@ -129,9 +129,9 @@ HttpResponse KafkaLogins::respond(const Security& security, const HttpRequest& r
 
 void KafkaLogins::log_failure(const std::string& user, const std::string& why) {
   const std::lock_guard lock(mutex_);
-  if (std::uint64_t left_out = 0; log_limiter_.admits(system_clock().now(), &left_out))
+  if (log_limiter_.admits(system_clock().now()))
     log_info("Failed to log a Kafka user in to the console", field("user", user), field("why", why),
-             field("not_logged_before", left_out));
+             field("not_logged_before", log_limiter_.left_out()));
 }
 
 }  // namespace muir::server

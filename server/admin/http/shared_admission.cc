@@ -39,9 +39,9 @@ std::optional<HttpResponse> SharedAdmission::respond(ReceivedRequest& received, 
 
 void SharedAdmission::log_failure(const std::string& peer) {
   const std::lock_guard lock(log_mutex_);
-  if (std::uint64_t left_out = 0; log_limiter_.admits(system_clock().now(), &left_out)) {
+  if (log_limiter_.admits(system_clock().now())) {
     log_info("Failed authentication", field("listener", "muir.admin.listener"), field("client", peer),
-             field("not_logged_before", left_out));
+             field("not_logged_before", log_limiter_.left_out()));
   }
 }
 

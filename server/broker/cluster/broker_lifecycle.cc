@@ -293,8 +293,8 @@ Task<void> BrokerLifecycle::keep_alive() {
       continue;
     }
     next = std::min<Instant>(next, clock.now() + kRegistrationRetry);
-    if (std::uint64_t left_out = 0; limiter.admits(clock.now(), &left_out))
-      log_warn("Heartbeat failed", field("error", wire::name(response.error)), field("left_out", left_out));
+    if (limiter.admits(clock.now()))
+      log_warn("Heartbeat failed", field("error", wire::name(response.error)), field("left_out", limiter.left_out()));
     if (failed_since) untold_since_ = failed_since;
     if (failed_since && *failed_since + config_.log_dir_failure_timeout_ms < clock.now() && on_untold) on_untold();
   }

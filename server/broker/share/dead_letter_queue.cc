@@ -52,11 +52,11 @@ Task<void> close_here(InternalClient& producer) {
 
 void log_loss(std::string_view group_id, const Partition& source, OffsetRange offsets, std::string_view why) {
   static thread_local LogRateLimiter limiter;
-  std::uint64_t left_out = 0;
-  if (!limiter.admits(shard_time(), &left_out)) return;
+  if (!limiter.admits(shard_time())) return;
   log_error("Archived records without writing them to the dead-letter topic", field("group", group_id),
             field("partition", source.id().to_string()), field("first_offset", offsets.first.value),
-            field("last_offset", offsets.end.value - 1), field("why", why), field("not_logged_before", left_out));
+            field("last_offset", offsets.end.value - 1), field("why", why),
+            field("not_logged_before", limiter.left_out()));
 }
 
 }  // namespace

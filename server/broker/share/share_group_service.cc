@@ -95,10 +95,9 @@ Task<void> ShareGroupService::initialize(std::vector<ShareStateCommand> commands
   ErrorCode error = co_await complete(commands);
   if (error == ErrorCode::NONE) error = first_error(commands);
   thread_local LogRateLimiter limiter;
-  std::uint64_t left_out = 0;
-  if (error != ErrorCode::NONE && !is_stopped_ && limiter.admits(Shard::current()->clock().now(), &left_out)) {
+  if (error != ErrorCode::NONE && !is_stopped_ && limiter.admits(Shard::current()->clock().now())) {
     log_warn("Failed to initialize share partitions", field("group", commands.front().key.group_id),
-             field("error", name(error)), field("not_logged_before", left_out));
+             field("error", name(error)), field("not_logged_before", limiter.left_out()));
   }
 }
 

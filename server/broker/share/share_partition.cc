@@ -43,10 +43,9 @@ ErrorCode for_member(ErrorCode error) {
 
 void log_failure(LogEvent event, const SharePartitionKey& key, const ShareStateResult& result) {
   static thread_local LogRateLimiter limiter;
-  std::uint64_t left_out = 0;
-  if (!limiter.admits(now(), &left_out)) return;
+  if (!limiter.admits(now())) return;
   log_warn(event, field("key", key.coordinator_key()), field("error", name(result.error)), field("why", result.message),
-           field("not_logged_before", left_out));
+           field("not_logged_before", limiter.left_out()));
 }
 
 // Applies share.auto.offset.reset.  If no record is recent enough, the group begins at the end of the log.

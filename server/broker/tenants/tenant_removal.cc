@@ -21,8 +21,7 @@ constexpr std::int32_t kTimeoutMs = 10'000;
 
 void note_failure(std::string_view what, std::string_view why) {
   static thread_local LogRateLimiter limiter;
-  std::uint64_t left_out = 0;
-  if (limiter.admits(Shard::current()->clock().now(), &left_out))
+  if (limiter.admits(Shard::current()->clock().now()))
     log_warn("Failed to remove a part of a deleted tenant", field("what", what), field("why", why));
 }
 

@@ -34,10 +34,9 @@ void TieringContext::count(const std::string& topic, std::uint64_t TieringCounts
 void TieringContext::warn(std::optional<Job> job, std::string_view event, const storage::RemotePartition& partition,
                           std::string_view error) {
   if (job) troubles().report(*job, subject_of(partition), error);
-  std::uint64_t left_out = 0;
-  if (is_stopping || !warnings.admits(now(), &left_out)) return;
+  if (is_stopping || !warnings.admits(now())) return;
   log_warn(event, field("topic", partition.topic), field("partition", partition.partition.value), field("error", error),
-           field("left_out", left_out));
+           field("left_out", warnings.left_out()));
 }
 
 Task<void> TieringContext::transfer(Pool& pool, TransferOwner owner, std::function<void()> work) const {

@@ -20,10 +20,6 @@ namespace {
 
 namespace json = boost::json;
 
-bool write_report(const std::string& text) {
-  return std::fwrite(text.data(), 1, text.size(), stdout) == text.size() && std::fflush(stdout) == 0;
-}
-
 std::string report_as_json(const json::value& value) { return escape_controls(json::serialize(value)) + "\n"; }
 
 bool stops_start(const json::value& finding) { return finding.at("level").as_string() == "stops_start"; }
@@ -100,7 +96,7 @@ int MigrateCommand::reject(const std::string& why) const {
   if (is_json_) {
     json::object result;
     result["error"] = json::object{{"name", error.name()}, {"message", error.message}};
-    write_report(report_as_json(result));
+    write_output(report_as_json(result));
   }
   fail(escape_controls(error.message));
   return Verbs::kInvalidArgument;
@@ -125,7 +121,7 @@ int MigrateCommand::run() const {
 
   const json::value result =
       migration::check_migration({file_, overrides_, env_config_}, target->is_named() ? &cluster : nullptr);
-  if (!write_report(is_json_ ? report_as_json(result) : text_of(result)))
+  if (!write_output(is_json_ ? report_as_json(result) : text_of(result)))
     return fail("Failed to write the result: " + last_system_error().message());
   return result.at("would_start").as_bool() ? Verbs::kDone : Verbs::kRefused;
 }

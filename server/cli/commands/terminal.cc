@@ -139,4 +139,8 @@ void ProgressLine::draw_until_done(const std::stop_token& stop) {
   if (is_drawn) std::fputs("\r\x1b[K", stderr);
 }
 
+bool write_output(const std::string& text) {
+  return std::fwrite(text.data(), 1, text.size(), stdout) == text.size() && std::fflush(stdout) == 0;
+}
+
 }  // namespace muir::server

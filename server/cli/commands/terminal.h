@@ -36,4 +36,6 @@ class ProgressLine {
   std::jthread thread_;                                                   // Last, because it uses the other members.
 };
 
+bool write_output(const std::string& text);  // Returns false if standard output fails.
+
 }  // namespace muir::server

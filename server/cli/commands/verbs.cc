@@ -13,10 +13,6 @@ namespace {
 
 namespace json = boost::json;
 
-bool write_output(const std::string& text) {
-  return std::fwrite(text.data(), 1, text.size(), stdout) == text.size() && std::fflush(stdout) == 0;
-}
-
 std::string json_line(const json::value& value) { return escape_controls(json::serialize(value)) + "\n"; }
 
 }  // namespace

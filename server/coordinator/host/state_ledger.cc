@@ -38,10 +38,9 @@ bool is_at_key(const Records& records, Iterator at, const StateKey& key) {
 
 void log_state_rejection(std::string_view id, const StateAccount& account, std::string_view why, Instant now) {
   thread_local LogRateLimiter limiter;
-  std::uint64_t left_out = 0;
-  if (!limiter.admits(now, &left_out)) return;
+  if (!limiter.admits(now)) return;
   log_warn("Rejected a change of a tenant's state", field("tenant", id.substr(0, id.find('_'))), field("why", why),
-           field("max.state.bytes", account.bytes_max()), field("not_logged_before", left_out));
+           field("max.state.bytes", account.bytes_max()), field("not_logged_before", limiter.left_out()));
 }
 
 }  // namespace

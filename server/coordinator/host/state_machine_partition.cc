@@ -499,10 +499,9 @@ Task<void> StateMachinePartition::run_timers() {
     };
     const ErrorCode failure = co_await execute(tick);
     thread_local LogRateLimiter limiter;  // Each member that has expired repeats its attempt.
-    std::uint64_t left_out = 0;
-    if (has_records && failure != ErrorCode::NONE && limiter.admits(shard_.clock().now(), &left_out)) {
+    if (has_records && failure != ErrorCode::NONE && limiter.admits(shard_.clock().now())) {
       log_warn("Failed to write records of a coordinator timer", field("partition", partition_->id().to_string()),
-               field("error", name(failure)), field("not_logged_before", left_out));
+               field("error", name(failure)), field("not_logged_before", limiter.left_out()));
     }
   }
 }

@@ -130,10 +130,9 @@ Task<bool> VerificationCall::exchange(NodeClient& client, const std::vector<Veri
 
 void log_failed_call(std::string_view request, const NodeClient& client, std::string_view why) {
   thread_local LogRateLimiter limiter;
-  std::uint64_t left_out = 0;
-  if (!limiter.admits(Shard::current()->clock().now(), &left_out)) return;
+  if (!limiter.admits(Shard::current()->clock().now())) return;
   log_warn("Request to another broker failed", field("request", request), field("broker", client.address().to_string()),
-           field("error", why), field("not_logged_before", left_out));
+           field("error", why), field("not_logged_before", limiter.left_out()));
 }
 
 }  // namespace muir::server

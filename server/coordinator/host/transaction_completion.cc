@@ -26,11 +26,10 @@ bool is_transient(ErrorCode error) {
 
 void log_failed_marker(const PreparedTransaction& prepared, const TopicPartition& partition, ErrorCode error) {
   thread_local LogRateLimiter limiter;
-  std::uint64_t left_out = 0;
-  if (is_transient(error) || !limiter.admits(Shard::current()->clock().now(), &left_out)) return;
+  if (is_transient(error) || !limiter.admits(Shard::current()->clock().now())) return;
   log_warn("Failed to write a transaction marker, will retry", field("transactional_id", prepared.transactional_id),
            field("topic", partition.topic), field("partition", partition.index), field("error", name(error)),
-           field("not_logged_before", left_out));
+           field("not_logged_before", limiter.left_out()));
 }
 
 void report_unmarked(const PreparedTransaction& prepared, const PartitionSet& unmarked) {

@@ -41,11 +41,10 @@ std::vector<PartitionKey> partitions_without_leader(const wire::ElectLeadersRequ
 std::vector<ByteView> views_of(const std::vector<OwnedBytes>& frames) { return {frames.begin(), frames.end()}; }
 
 void log_refusal(const wire::BrokerRegistrationRequest& request, std::string_view reason, Instant now) {
-  std::uint64_t left_out = 0;
   thread_local LogRateLimiter limiter;
-  if (!limiter.admits(now, &left_out)) return;
+  if (!limiter.admits(now)) return;
   log_info("Rejected the registration of a broker", field("broker", request.broker_id), field("reason", reason),
-           field("left_out", left_out));
+           field("left_out", limiter.left_out()));
 }
 
 }  // namespace
@@ -228,11 +227,10 @@ Result<void> ControllerService::append(std::vector<OwnedBytes> records, bool is_
 bool ControllerService::append(Housekeeping work) {
   if (work.records.empty()) return true;
   const auto appended = append(std::move(work.records), work.is_atomic, work.reason);
-  std::uint64_t left_out = 0;
   thread_local LogRateLimiter limiter;
-  if (!appended && limiter.admits(shard_.clock().now(), &left_out)) {
+  if (!appended && limiter.admits(shard_.clock().now())) {
     log_warn("Failed to append housekeeping records", field("error", appended.error().message()),
-             field("left_out", left_out));
+             field("left_out", limiter.left_out()));
   }
   return appended.has_value();
 }

@@ -53,9 +53,8 @@ void note_brokers(const ClusterImage& before, const ClusterImage& after, std::st
 }  // namespace
 
 bool ElectionLog::Lines::admits(Instant now) {
-  std::uint64_t unused = 0;
-  if (limiter.admits(now, &unused)) return true;
-  ++left_out;
+  if (limiter.admits(now)) return true;
+  ++limiter.left_out();
   return false;
 }
 

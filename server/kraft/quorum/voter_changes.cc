@@ -88,9 +88,9 @@ Refusal check_response(const MetadataQuorum& quorum, const storage::ReplicaKey& 
 // A controller that joins by itself has no operator who would read the response.
 VoterChange logged(const MetadataQuorum& quorum, VoterChange refusal) {
   thread_local LogRateLimiter limiter;
-  std::uint64_t left_out = 0;
-  if (limiter.admits(quorum.clock().now(), &left_out))
-    log_warn("Rejected a new voter of the metadata quorum", field("why", refusal.message), field("left_out", left_out));
+  if (limiter.admits(quorum.clock().now()))
+    log_warn("Rejected a new voter of the metadata quorum", field("why", refusal.message),
+             field("left_out", limiter.left_out()));
   return refusal;
 }
 

@@ -19,13 +19,6 @@ void count_invalid(const AppendResult& result) {
   if (result.error == Errc::unsupported_message_format) count_event(Event::batches_with_invalid_magic);
 }
 
-// Kafka does not count these as failed requests.
-bool is_expected(const Error& error) {
-  return error == ReplicaErrc::not_leader_or_follower || error == ReplicaErrc::unknown_topic_or_partition ||
-         error == ReplicaErrc::kafka_storage_error || error == Errc::record_too_large ||
-         error == Errc::batch_list_too_large || error == Errc::corrupt_batch;
-}
-
 }  // namespace
 
 void count_append(const Uuid& topic_id, const QueuedAppend& queued) {
@@ -41,8 +34,14 @@ void count_append(const Uuid& topic_id, const QueuedAppend& queued) {
     return;
   }
   if (result.error == Errc::record_too_large) metrics->count(topic_id, TopicEvent::bytes_rejected, bytes);
-  if (!is_expected(result.error)) metrics->count(topic_id, TopicEvent::failed_produces);
+  if (!is_expected_append_error(result.error)) metrics->count(topic_id, TopicEvent::failed_produces);
   count_invalid(result);
+}
+
+bool is_expected_append_error(const Error& error) {
+  return error == ReplicaErrc::not_leader_or_follower || error == ReplicaErrc::unknown_topic_or_partition ||
+         error == ReplicaErrc::kafka_storage_error || error == Errc::record_too_large ||
+         error == Errc::batch_list_too_large || error == Errc::corrupt_batch;
 }
 
 }  // namespace muir::server

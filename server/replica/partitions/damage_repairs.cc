@@ -90,10 +90,10 @@ Task<bool> DamageRepairs::shorten_gap(Partition& partition) {
   const std::string error =
       is_shorter ? fmt::format("waiting for the brokers {}", ids_of(repair.awaited())) : is_shorter.error().message();
   troubles().report(Job::log_gap, partition.id().to_string(), error);
-  if (std::uint64_t left_out = 0; gap_lines_.admits(Shard::current()->clock().now(), &left_out)) {
+  if (gap_lines_.admits(Shard::current()->clock().now())) {
     log_error("Failed to restore the records that are missing in a log: trying again",
               field("partition", partition.id().to_string()), field("from", gap.begin.value),
-              field("to", gap.end.value), field("error", error), field("left_out", left_out));
+              field("to", gap.end.value), field("error", error), field("left_out", gap_lines_.left_out()));
   }
   co_return false;
 }

@@ -20,13 +20,6 @@ namespace {
 
 constexpr std::size_t kTypicalAppends = 16;  // In one loop turn; more need memory from the heap.
 
-// For these, Kafka's answer does not tell the log start offset.
-bool hides_log_start(const Error& error) {
-  return error == ReplicaErrc::not_leader_or_follower || error == ReplicaErrc::unknown_topic_or_partition ||
-         error == ReplicaErrc::kafka_storage_error || error == storage::Errc::record_too_large ||
-         error == storage::Errc::batch_list_too_large || error == storage::Errc::corrupt_batch;
-}
-
 // Keeps the response in proportion to the request: a compressed batch of some hundred bytes can have thousands of
 // invalid records.  A batch without compression keeps all its errors.
 void limit_record_errors(storage::RecordRejection& rejection, std::size_t batch_bytes) {
@@ -122,7 +115,7 @@ void PartitionAppender::set_result(QueuedAppend& queued) const {
   if (result.error) {
     result.rejection = std::move(queued.append.rejection);
     limit_record_errors(result.rejection, queued.append.records.size());
-    result.info.log_start_offset = hides_log_start(result.error) ? kNoOffset : core_.state.log_start_offset();
+    result.info.log_start_offset = is_expected_append_error(result.error) ? kNoOffset : core_.state.log_start_offset();
     return;
   }
   result.info = *queued.append.info;

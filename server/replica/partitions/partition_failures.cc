@@ -23,32 +23,30 @@ constexpr std::chrono::seconds kHandOverInterval{30};
 constexpr int kEarlyHandOversMax = 2;
 
 void log_damage(const TopicIdPartition& id, const storage::CorruptBatch& where, Instant now) {
-  std::uint64_t left_out = 0;
   thread_local LogRateLimiter limiter;
-  if (!limiter.admits(now, &left_out)) return;
+  if (!limiter.admits(now)) return;
   log_error("Refused to return damaged records", field("partition", id.to_string()), field("file", where.file),
-            field("position", where.position), field("offset", where.offset.value), field("left_out", left_out));
+            field("position", where.position), field("offset", where.offset.value),
+            field("left_out", limiter.left_out()));
 }
 
 void log_unavailable_key(const TopicIdPartition& id, const Error& error, Instant now) {
-  std::uint64_t left_out = 0;
   thread_local LogRateLimiter limiter;
-  if (!limiter.admits(now, &left_out)) return;
+  if (!limiter.admits(now)) return;
   log_error("Encrypted partition is unavailable", field("partition", id.to_string()), field("error", error.message()),
-            field("left_out", left_out));
+            field("left_out", limiter.left_out()));
 }
 
 }  // namespace
 
 // The pull of the plug is told once: after it, the directory is offline, and with it every partition that lives there.
 Error PartitionFailures::failed(const Error& error) {
-  std::uint64_t left_out = 0;
   thread_local LogRateLimiter limiter;  // One for all partitions of the shard: a full disk is full for all.
-  if (error == storage::Errc::disk_full && limiter.admits(core_.host.shard.clock().now(), &left_out)) {
+  if (error == storage::Errc::disk_full && limiter.admits(core_.host.shard.clock().now())) {
     troubles().report(Job::full_disk, storage::parent_directory(core_.log->directory()), error.message());
     log_error("No space left in the log directory: records are rejected until there is space",
               field("partition", core_.id.to_string()), field("dir", core_.log->directory()),
-              field("left_out", left_out));
+              field("left_out", limiter.left_out()));
   }
   const bool lacks_key = storage::is_key_unavailable(error);
   if (lacks_key) log_unavailable_key(core_.id, error, core_.host.shard.clock().now());

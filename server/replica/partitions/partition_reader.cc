@@ -33,11 +33,10 @@ Task<Result<storage::LogSlice>> decrypted(storage::Log* log, storage::LogSlice s
 }
 
 void log_follower_without_keys(const TopicIdPartition& id, NodeId follower, Instant now) {
-  std::uint64_t left_out = 0;
   thread_local LogRateLimiter limiter;
-  if (!limiter.admits(now, &left_out)) return;
+  if (!limiter.admits(now)) return;
   log_error("Refused to replicate an encrypted partition to a broker that cannot encrypt",
-            field("partition", id.to_string()), field("broker", follower.value), field("left_out", left_out));
+            field("partition", id.to_string()), field("broker", follower.value), field("left_out", limiter.left_out()));
 }
 
 std::vector<AbortedTransaction> as_told(const std::vector<storage::AbortedTxn>& txns) {

@@ -33,13 +33,12 @@ void ServerCalls::leave(const std::string& client) {
 }
 
 void ServerCalls::log_failure(std::string_view server, std::string_view reason) {
-  std::uint64_t left_out = 0;
   {
     const std::lock_guard lock(mutex_);
-    if (is_stopped() || !failures_.admits(clock_.now(), &left_out)) return;
+    if (is_stopped() || !failures_.admits(clock_.now())) return;
   }
   log_warn("Failed to get a verdict from the authorization server", field("server", server), field("why", reason),
-           field("not_logged_before", left_out));
+           field("not_logged_before", failures_.left_out()));
 }
 
 }  // namespace muir::server

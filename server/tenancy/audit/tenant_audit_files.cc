@@ -98,11 +98,10 @@ void TenantAuditFiles::write_queued() {
     const Troubles::Attempt attempt(Job::audit_log, name);
     const auto written = append_rotating(directory_ / name, queue.lines, limits_);
     troubles().set(Job::audit_log, name, written ? "" : written.error().message());
-    std::uint64_t left_out = 0;
-    if (written || !failures_limiter_.admits(clock_.now(), &left_out)) continue;
+    if (written || !failures_limiter_.admits(clock_.now())) continue;
     log_error("Failed to write the audit log of a tenant: its lines are lost",
               field("file", (directory_ / name).string()), field("error", written.error().message()),
-              field("not_logged_before", left_out));
+              field("not_logged_before", failures_limiter_.left_out()));
   }
 }
 

@@ -97,9 +97,9 @@ Task<void> IpQuotas::look_up_next() {
   if (is_silent) {
     silent_.insert(host);
     if (!is_armed()) Shard::current()->timers().arm(*this, now + kRetryInterval);
-    if (std::uint64_t left_out = 0; warnings_.admits(now, &left_out))
+    if (warnings_.admits(now))
       log_warn("Failed to look up the host of a connection quota: trying again", field("host", host),
-               field("left_out", left_out));
+               field("left_out", warnings_.left_out()));
   } else if (resolved.addresses.empty()) {
     set_address(host, "");
     log_warn("Ignored a connection quota: its host name does not resolve", field("host", host));

@@ -6,7 +6,7 @@
 
 #include "storage/stores/cloud/credential_service.h"
 #include "wire/base/read_file.h"
-#include "wire/http/response_receiver.h"
+#include "wire/base/text.h"
 
 namespace muir::storage {
 namespace {
@@ -14,10 +14,10 @@ namespace {
 // Returns null for a section that is no profile.
 CloudFields* profile_of_section(std::string_view line, bool is_config_file, AwsProfiles& profiles) {
   constexpr std::string_view kWord = "profile ";
-  std::string_view name = without_blanks(line.substr(1, line.find(']') - 1));
+  std::string_view name = trim(line.substr(1, line.find(']') - 1));
   if (is_config_file && name != "default") {
     if (!name.starts_with(kWord)) return nullptr;
-    name = without_blanks(name.substr(kWord.size()));
+    name = trim(name.substr(kWord.size()));
   }
   return &profiles[std::string(name)];
 }
@@ -30,14 +30,14 @@ void parse_aws_profiles(std::string_view text, bool is_config_file, AwsProfiles&
   while (!text.empty()) {
     const std::string_view whole = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(whole.size() + 1, text.size()));
-    const std::string_view line = without_blanks(whole.substr(0, std::min(whole.find(" #"), whole.find(" ;"))));
+    const std::string_view line = trim(whole.substr(0, std::min(whole.find(" #"), whole.find(" ;"))));
     if (line.empty() || line[0] == '#' || line[0] == ';' || (is_nested && whole[0] != line[0])) continue;
     const auto equals = line.find('=');
     is_nested = equals == line.size() - 1;
     if (line[0] == '[')
       profile = profile_of_section(line, is_config_file, profiles);
     else if (profile != nullptr && equals != std::string_view::npos && !is_nested)
-      (*profile)[std::string(without_blanks(line.substr(0, equals)))] = without_blanks(line.substr(equals + 1));
+      (*profile)[std::string(trim(line.substr(0, equals)))] = trim(line.substr(equals + 1));
   }
 }
 

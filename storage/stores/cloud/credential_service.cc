@@ -6,13 +6,13 @@
 
 #include "storage/stores/cloud/cloud_documents.h"
 #include "wire/base/read_file.h"
-#include "wire/http/response_receiver.h"
+#include "wire/base/text.h"
 
 namespace muir::storage {
 
 std::string cloud_variable(const char* name, const std::string& otherwise) {
   const char* const value = std::getenv(name);
-  const std::string_view text = without_blanks(value == nullptr ? "" : value);
+  const std::string_view text = trim(value == nullptr ? "" : value);
   return text.empty() ? otherwise : std::string(text);
 }
 
@@ -24,7 +24,7 @@ StoreResult<CloudUrl> url_in_variable(const char* name, const std::string& other
 StoreResult<std::string> read_token_file(const std::string& path) {
   const auto text = read_named_file(path, kCredentialTimeout);
   if (!text) return store_rejection(text.error().message);
-  return std::string(without_blanks(*text));
+  return std::string(trim(*text));
 }
 
 CloudRequest form_request(CloudUrl url, const std::string& form) {
