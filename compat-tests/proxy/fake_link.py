@@ -26,6 +26,7 @@ class FakeLink:
         self.changed = threading.Condition()
         self.order: dict[str, Any] = {"phase": "copying", "version": 1, "phase_version": 1}
         self.error = ""  # A final error for each poll.
+        self.error_code = INVALID_CONFIG
         self.polls: list[Any] = []
         threading.Thread(target=self._accept, daemon=True).start()
 
@@ -76,5 +77,5 @@ class FakeLink:
             self.polls.append(poll)
             self.changed.wait_for(lambda: self.error or self.order["version"] > poll["version"], poll["wait_ms"] / 1000)
             body, error = json.dumps(self.order).encode(), self.error.encode()
-        result = struct.pack(">h", INVALID_CONFIG if error else 0) + uvarint(len(error) + 1) + error + bytes([LINK_RESOURCE, 1])
+        result = struct.pack(">h", self.error_code if error else 0) + uvarint(len(error) + 1) + error + bytes([LINK_RESOURCE, 1])
         return bytes(5) + b"\x02" + result + b"\x01" + uvarint(BODY_TAG) + uvarint(len(body)) + body + b"\0"

@@ -26,6 +26,7 @@ from proxy.proxy_requests import metadata
 
 HEARTBEAT = request_frame("Heartbeat", 0)
 PARTITIONS = range(4)
+CLUSTER_AUTHORIZATION_FAILED = 31
 
 
 def produce(acks: int = 1, producer_id: int = -1, value: bytes = b"v", version: int = 7, **topic: Any) -> bytes:
@@ -96,6 +97,7 @@ class Hold(SwitchCase):
         self.link.error = ""
         self.assertEqual(self.source.accept().respond(b""), produce())
         self.link.confirmation()
+        self.link.error_code = CLUSTER_AUTHORIZATION_FAILED
         self.link.error = "The permission was revoked."
         self.link.set("copying")
         self.link.wait_for_polls()

@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from harness import tiering
-from harness.broker_process import Broker, muir_program
+from harness.broker_process import Broker, muir_program, new_cluster_id
 from harness.cluster.cluster import BOTH_ROLES, Cluster
 from harness.freezing import freeze
 from harness.injection import Injection
@@ -204,8 +204,11 @@ def follower_sync(play: Play) -> None:
 
 
 def data_directory(play: Play) -> None:
-    broker = Broker(play.folder / "node", "muir", PATIENT | {"log.dirs": f"{play.folder}/one,{play.folder}/two"})
+    broker = Broker(play.folder / "node", "muir", PATIENT)
     broker.format()
+    with broker.file.open("a") as file:
+        file.write(f"log.dirs={play.folder}/one,{play.folder}/two\nmetadata.log.dir={play.folder}/metadata\n")
+    broker.format_for(new_cluster_id(), ["--standalone"])
     play.adopt(broker)
     broker.start()
     topic = play.topic().create(LOCAL)
