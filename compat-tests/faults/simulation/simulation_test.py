@@ -58,7 +58,8 @@ class Simulation(unittest.TestCase):
     def test_each_function_of_the_c_library_is_simulated_or_listed(self):
         used = {name.partition("@")[0] for name in symbols("--dynamic", "--undefined-only", MUIR) if "@GLIBC_" in name}
         simulated = set(symbols("--defined-only", "--extern-only", PROGRAM))
-        self.assertLessEqual({"clock_gettime", "connect", "pthread_create", "getrandom", "fdatasync"}, used & simulated)
+        self.assertLessEqual({"clock_gettime", "connect", "getrandom", "fdatasync"}, used & simulated)
+        self.assertIn("pthread_create", simulated)  # The product calls it through std::thread.
         listed = re.compile("|".join(" ".join(entries("libc/real-functions.txt")).split()))
         self.assertEqual([name for name in sorted(used - simulated) if not listed.fullmatch(name)], [],
                          "define these in libc/, or say in libc/real-functions.txt why that is not needed")
