@@ -54,7 +54,7 @@ void note_brokers(const ClusterImage& before, const ClusterImage& after, std::st
 
 bool ElectionLog::Lines::admits(Instant now) {
   if (limiter.admits(now)) return true;
-  ++limiter.left_out();
+  ++left_out;
   return false;
 }
 
