@@ -31,19 +31,19 @@ Texts gather_broker_texts() {
 }
 
 template <class Table>
-const Table& table_of_resource(ResourceType resource, const Table& broker, const Table& topic, const Table& group,
-                               const Table& client_metrics) {
+const Table& table_of_resource(ResourceType resource, const Table* broker, const Table* topic, const Table* group,
+                               const Table* client_metrics) {
   static const Table none;
-  if (resource == ResourceType::BROKER) return broker;
-  if (resource == ResourceType::TOPIC) return topic;
-  if (resource == ResourceType::GROUP) return group;
-  return resource == ResourceType::CLIENT_METRICS ? client_metrics : none;
+  if (resource == ResourceType::BROKER) return *broker;
+  if (resource == ResourceType::TOPIC) return *topic;
+  if (resource == ResourceType::GROUP) return *group;
+  return resource == ResourceType::CLIENT_METRICS ? *client_metrics : none;
 }
 
 const Texts& texts_of(ResourceType resource) {
   static const Texts broker = gather_broker_texts(), topic = gather({detail::topic_texts()}),
                      group = gather({detail::group_texts()}), client_metrics = gather({detail::client_metrics_texts()});
-  return table_of_resource(resource, broker, topic, group, client_metrics);
+  return table_of_resource(resource, &broker, &topic, &group, &client_metrics);
 }
 
 using Documentation = std::map<std::string, std::string, std::less<>>;
@@ -60,7 +60,7 @@ const Documentation& documentation_of(ResourceType resource) {
                              topic = document(ResourceType::TOPIC, {topic_keys()}),
                              group = document(ResourceType::GROUP, {group_keys()}),
                              client_metrics = document(ResourceType::CLIENT_METRICS, {client_metrics_keys()});
-  return table_of_resource(resource, broker, topic, group, client_metrics);
+  return table_of_resource(resource, &broker, &topic, &group, &client_metrics);
 }
 
 }  // namespace

@@ -9,7 +9,7 @@ namespace muir::server {
 
 std::optional<std::int64_t> parse_time(const std::string& text) {
   namespace chrono = std::chrono;
-  if (const auto number = parse_non_negative<std::int64_t>(text)) return *number;
+  if (const auto number = parse_non_negative<std::int64_t>(text)) return number;
   std::tm time{};
   const char* rest = ::strptime(text.c_str(), "%Y-%m-%dT%H:%M:%S", &time);
   if (rest == nullptr) return std::nullopt;
