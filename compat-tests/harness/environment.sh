@@ -9,3 +9,6 @@ export MUIR_PROFILE=none  # A command without -b must not reach the cluster of a
 set -a
 source "$(dirname "${BASH_SOURCE[0]}")/no-cloud.env"
 set +a
+# Some unit tests write files with fixed names, which a run of another user would block.
+export TEST_TMPDIR=${TEST_TMPDIR:-${TMPDIR:-/tmp}/muir-tests-$UID/}
+mkdir -p "$TEST_TMPDIR"
