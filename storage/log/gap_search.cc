@@ -157,6 +157,7 @@ Result<void> GapSearch::add_gap_after(Segment& segment, Offset next_base_offset)
   }
   if (!end || next_base_offset < *end) {
     to_rebuild_.insert(segment.base_offset());
+    suspected_ends_.insert(next_base_offset);
     // The rebuild finds where the gap begins.
     return LogRebuild(log_, params_.recovery_point).add_gap({next_base_offset, next_base_offset}).run_inline();
   }
