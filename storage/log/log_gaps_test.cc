@@ -212,10 +212,10 @@ TEST_F(LostFiles, ACopyOfAFormerlyCompactedLogKeepsAllBatches) {
   open(true);
   ASSERT_TRUE(replicate(testing::make_batch({.records = 1, .base_offset = 25, .leader_epoch = 0})));
   close();
+  const auto before = disk.content(path_of(18, kLogSuffix));
   ASSERT_TRUE(disk.open(path_of(27, kLogSuffix), OpenMode::create).get());
   open();
   ASSERT_TRUE(replicate(testing::make_batch({.records = 1, .base_offset = 27, .leader_epoch = 0})));
-  const auto before = disk.content(path_of(18, kLogSuffix));
   for (const bool is_clean : {true, true, false}) {
     close();
     open(is_clean);
