@@ -52,7 +52,7 @@ class GapSearch {
   const LeaderEpochs& epochs_;
   std::set<Offset> missing_;         // Offsets that lie in a missing segment.
   std::set<Offset> deleted_;         // The base offsets of the segments whose deletion a crash has interrupted.
-  std::set<Offset> markers_;         // Of the files with kGapSuffix.
+  std::set<Offset> markers_;         // The offsets in the names of the files with kGapSuffix.
   std::set<Offset> suspected_ends_;  // Unlike a marker, each is evidence of damage.
   std::set<Offset> to_rebuild_;
   std::optional<Offset> first_recovered_;

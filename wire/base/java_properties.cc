@@ -20,7 +20,7 @@ class Lines {
  public:
   explicit Lines(std::string_view text) : rest_(text) {}
   bool done() const { return rest_.empty(); }
-  int number() const { return number_; }  // Of the line that next() gave last, from 1.
+  int number() const { return number_; }  // Counts the lines that next() has returned.
 
   std::string_view next() {
     const auto end = rest_.find_first_of("\r\n");

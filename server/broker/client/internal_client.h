@@ -19,7 +19,7 @@ class InternalClient final : public ClusterClient {
     NodeId self;
     std::string listener;                                          // The inter-broker listener.
     std::function<MetadataImagePtr()> image;                       // May return null.
-    std::chrono::milliseconds timeout;                             // Of a response.  It includes the wait for a commit.
+    std::chrono::milliseconds timeout;                             // Limits a request, including the wait for a commit.
     storage::AppendOrigin origin = storage::AppendOrigin::client;  // For appends on this broker.
     std::optional<std::int16_t> produce_version_max;
     bool produces_to_fenced_leader = false;

@@ -26,7 +26,7 @@ class TopicReplay {
   struct Settings {
     // After so long without a complete read, compaction may have removed tombstones that the table has not seen.
     Instant::duration absence_max = Instant::duration::max();
-    Instant::duration timeout = Instant::duration::max();  // Of one catch_up().
+    Instant::duration timeout = Instant::duration::max();  // Limits one catch_up().
     // The high watermark of a new leader can be too low.  With this, the table is not loaded from such a leader.
     bool needs_true_end = false;
     bool yields_when_loaded = true;  // Otherwise no other task sees a part of a batch in the loaded table.

@@ -32,7 +32,7 @@ std::vector<std::string> directories_with_data(const ContainerFiles& files) {
   return found;
 }
 
-// What a directory is stored in, from the shortest lifetime to the longest.
+// The kinds of storage for a directory, from the shortest lifetime to the longest.
 enum class Backing : std::uint8_t { container, anonymous_volume, volume };
 
 // An engine creates such a volume for the Dockerfile's VOLUME if the user mounts nothing there.
