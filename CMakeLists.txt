@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
 set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "Debug, Release, RelWithDebInfo or MinSizeRel")
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1" CACHE STRING "What ships is optimised, and its stack traces have lines")
-project(muir VERSION 0.1.0 LANGUAGES CXX)
+project(muir VERSION 0.2.0 LANGUAGES CXX)  # The only place of this number: docs/operate/versions.md.
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -12,6 +12,7 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 set(MUIR_SANITIZE "" CACHE STRING "Sanitizers to build with: address,undefined or thread")
 option(MUIR_FUZZ "Build the *_fuzz.cc files as libFuzzer programs (clang only)" OFF)
 set(MUIR_TESTS OFF CACHE STRING "Tests to build: OFF, unit (those beside the code), clients (compat-tests), or ON for all")
+set(MUIR_COMMIT "" CACHE STRING "The commit that the program reports, for sources that are not a clone")
 set(MUIR_BATCH_SIZE 24 CACHE STRING "How many sources of a folder are compiled at once, at least; 1 compiles each alone")
 
 include(cmake/muir.cmake)
@@ -248,6 +249,7 @@ muir_library(server/handlers/tenant DEPENDS wire/base wire/codec wire/schema ser
 # Floor 10
 muir_library(server/process/plugins DEPENDS server/config server/client/plugins server/tenancy/quota
              server/kraft/channel server/admin/metrics server/admin/cruise_control)
+muir_version_source(version_source)
 muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/disk storage/log auth/acl auth/sasl
              server/runtime server/runtime/http server/config server/config/container server/metadata server/transport
              server/client/connection server/client/admin server/client/balancer server/client/schemas
@@ -258,7 +260,7 @@ muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/dis
              server/broker/telemetry server/broker/tenants server/proxy server/admin/http
              server/admin/strimzi server/admin/console server/admin/metrics server/handlers server/handlers/telemetry
              server/handlers/tenant server/process/plugins server/admin/traffic server/config/tiering
-             server/broker/tiering server/proxy/links server/broker/links)
+             server/broker/tiering server/proxy/links server/broker/links SOURCES ${version_source})
 muir_library(server/process/migration DEPENDS storage/disk storage/log storage/raft server/runtime server/config
              server/metadata server/client/connection server/client/admin server/kraft/quorum server/net
              server/broker/tenants server/process server/process/plugins server/request/authorizers

@@ -340,6 +340,17 @@ function(muir_embedded_files variable folder)
   set(${variable} ${source} PARENT_SCOPE)
 endfunction()
 
+# muir_version_source(variable): sets `variable` to a generated source with the version and the commit.  It is compiled
+# alone, because it changes with each commit.
+function(muir_version_source variable)
+  set(source ${CMAKE_BINARY_DIR}/generated/server/process/version.cc)
+  add_custom_target(version_source BYPRODUCTS ${source} COMMENT "Checking the commit" VERBATIM
+                    COMMAND ${CMAKE_COMMAND} -DOUTPUT=${source} -DVERSION=${PROJECT_VERSION} -DCOMMIT=${MUIR_COMMIT}
+                            -P ${CMAKE_SOURCE_DIR}/cmake/write_version.cmake)
+  muir_compiled_alone(${source})
+  set(${variable} ${source} PARENT_SCOPE)
+endfunction()
+
 # muir_handlers(folder ...): a library of handlers, one file per API.  Writes all_apis() from the names of the files.
 function(muir_handlers folder)
   set(table ${CMAKE_BINARY_DIR}/generated/${folder}/all_apis.cc)

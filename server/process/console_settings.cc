@@ -7,6 +7,7 @@
 #include "server/client/schemas/schema_registry.h"
 #include "server/config/config_text.h"
 #include "server/process/authorizer_of.h"
+#include "server/process/version.h"
 
 namespace muir::server {
 namespace {
@@ -50,6 +51,8 @@ ConfigResult<ConsoleSettings> read_console_settings(const BrokerConfig& config, 
                                                     const std::string& cluster_id,
                                                     const std::vector<Endpoint>& listeners) {
   ConsoleSettings settings{.node_id = config.node_id.value,
+                           .version = std::string(kVersion),
+                           .commit = std::string(kCommit),
                            .is_writable = config.value("muir.admin.console.writable") == "true",
                            .bootstrap_servers = plaintext_address(config, listeners),
                            .cluster_id = cluster_id,

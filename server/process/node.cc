@@ -9,6 +9,7 @@
 #include "server/broker/telemetry/client_telemetry.h"
 #include "server/client/balancer/automatic_balancer.h"
 #include "server/config/delegation_token_config.h"
+#include "server/config/ineffective_keys.h"
 #include "server/handlers/all_apis.h"
 #include "server/handlers/telemetry/telemetry_apis.h"
 #include "server/kraft/quorum/snapshot_writer.h"
@@ -76,7 +77,7 @@ std::vector<std::uint16_t> Node::ports() const {
 ConfigResult<> Node::start() {
   const Instant began = shared_.clock.now();
   const BrokerConfig& config = *shared_.config;
-  log_info("Starting", field("version", kVersion), field("node", config.node_id.value),
+  log_info("Starting", field("version", kVersion), field("commit", kCommit), field("node", config.node_id.value),
            field("cluster", shared_.directories.cluster_id), field("shards", shared_.shards.size()),
            field("log_dirs", fmt::format("{}", fmt::join(config.log_dirs, ","))));
   if (auto opened = open(); !opened) return opened;
@@ -313,6 +314,7 @@ Task<void> Node::start_controller_listeners(ConfigResult<>& outcome) {
 Task<void> Node::start_broker_listeners() { co_await listeners_.start(Kind::broker); }
 
 Task<void> Node::reconfigure(DynamicBrokerConfig::ConfigPtr config) {
+  if (const auto ineffective = name_ineffective_dynamic_keys(*config, *shared_.stored_config)) log_warn(*ineffective);
   co_await listeners_.reconfigure(config);
   if (broker_) co_await broker_->reconfigure(std::move(config));
 }

@@ -121,7 +121,7 @@ void ProxyServer::publish_on_this_shard(const ProxySettings& settings, const Pre
 }
 
 ConfigResult<> ProxyServer::start() {
-  log_info("Starting the proxy", field("version", kVersion), field("shards", shards_.size()));
+  log_info("Starting the proxy", field("version", kVersion), field("commit", kCommit), field("shards", shards_.size()));
   if (auto opened = audit_.open_tenant_files(settings_.file); !opened) return opened;
   if (auto opened = listeners_.open(); !opened) return opened;
   auto admin = AdminListener::open({.services = services_, .net = listeners_.net(), .run_on = SharedServer::run_on});

@@ -13,6 +13,7 @@ from typing import Any
 from harness.cluster.cluster import Cluster
 from harness.console_node import AUTHORIZER, BEYOND_DOUBLE, MARKUP, WRITABLE, Console, ConsoleNode
 from harness.crc32c import crc32c
+from harness.muir_version import muir_version
 from harness.paths import ROOT
 from harness.polling import eventually
 from harness.proxy_process import Proxy
@@ -49,7 +50,7 @@ class Defaults(WithNode):
         cls.node.create_topic("orders", 2)
 
     def test_every_write_is_refused(self) -> None:
-        self.assertEqual(self.node.get("console"), {"node_id": 1, "writable": False, "role": "admin", "user": None})
+        self.assertEqual(self.node.get("console"), {"node_id": 1, "writable": False, "role": "admin", "user": None, **muir_version()})
         writes = [(method, path.replace("*", "orders")) for method, path in CHANGES]
         self.assertGreaterEqual(len(writes), 14)
         for method, path in writes:

@@ -8,6 +8,7 @@ import unittest
 import urllib.parse
 
 from harness.console_node import AUTHORIZER, BEYOND_DOUBLE, MARKUP, WRITABLE, ConsoleNode
+from harness.muir_version import muir_version
 from operations.console.browser import ENTER, ESCAPE, TAB, Browser, wait_for
 
 browser: Browser
@@ -267,7 +268,7 @@ class ReadOnly(InBrowser):
 
     def test_a_button_says_why_it_does_nothing(self) -> None:
         self.open("topics")
-        browser.find("#mode", "Signed in as ada\nRole: admin\nRead-only")
+        browser.find("#mode", "Signed in as ada\nRole: admin\nRead-only\nMuir {version} ({commit})".format(**muir_version()))
         browser.click("button[aria-disabled=true]", "Create topic")
         browser.find("#notice", "muir.admin.console.writable")
         self.assertEqual(browser.texts("dialog"), [])

@@ -5,6 +5,7 @@ import pathlib
 import unittest
 
 from harness.console_node import AUTHORIZER, WRITABLE, Console, ConsoleNode
+from harness.muir_version import muir_version
 from harness.polling import eventually
 from harness.proxy_process import Proxy
 from harness.security.certificates import Authority
@@ -65,7 +66,7 @@ class Roles(unittest.TestCase):
 
     def test_a_viewer_reads_records_but_not_the_credentials_of_tenants(self) -> None:
         viewer = self.login("vera")
-        self.assertEqual(viewer.get("console"), {"node_id": 1, "writable": False, "role": "viewer", "user": "vera"})
+        self.assertEqual(viewer.get("console"), {"node_id": 1, "writable": False, "role": "viewer", "user": "vera", **muir_version()})
         self.assertEqual(len(viewer.get("topics/closed/messages")["messages"]), 1)
         for method, path in ROUTES:
             if path.startswith("topics/*/") and path != "topics/*/configs":

@@ -15,6 +15,7 @@ from harness.broker_process import Broker
 from harness.cluster.cluster import Cluster
 from harness.exposition import get, scrape
 from harness.free_ports import free_ports
+from harness.muir_version import muir_version
 from harness.polling import eventually
 from harness.proxy_process import Proxy
 from harness.raw_connection import RawConnection
@@ -51,6 +52,10 @@ class ListenerTest(unittest.TestCase):
             connection.sendall(request)
             with connection.makefile("rb") as response:
                 return response.readline().strip()
+
+    def test_reports_its_version_and_commit(self) -> None:
+        self.start()
+        self.assertEqual(scrape(self.port).total("muir_build_info", **muir_version()), 1)
 
     def test_is_alive_before_it_is_ready_and_unhealthy_without_a_controller(self) -> None:
         cluster = Cluster(self.folder)

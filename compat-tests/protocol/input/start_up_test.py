@@ -16,6 +16,7 @@ from collections.abc import Callable
 
 from harness import kafka_messages as kafka
 from harness.broker_process import Broker, command_of, default_kind, die_with_parent, muir_program, new_cluster_id, wait_for_end
+from harness.muir_version import muir_version
 from harness.polling import eventually
 from harness.raw_connection import RawConnection, api_versions_request
 from harness.record_batch import record_batch
@@ -57,7 +58,7 @@ class StartUp(unittest.TestCase):
         self.broker.start()
         if OURS:  # Apache Kafka says it in hundreds of lines.
             text = self.broker.log.read_text()
-            for word in ("0.1.0", self.broker.address, str(self.broker.data), self.cluster_id()):
+            for word in (*muir_version().values(), self.broker.address, str(self.broker.data), self.cluster_id()):
                 self.assertIn(word, text)
             self.assertLessEqual(len(text.splitlines()), 25, text)
 

@@ -179,7 +179,10 @@ HttpResponse describe_console(const ConsoleSettings& settings, const HttpRequest
                        {"writable", settings.is_writable && may_change(request.role)},
                        {"role", json::string(role_name(request.role))},
                        {"user", request.user.empty() ? json::value() : json::string(request.user)}};
-  if (!settings.tenant.empty()) console["tenant"] = settings.tenant;
+  if (settings.tenant.empty())
+    console.insert({{"version", settings.version}, {"commit", settings.commit}});
+  else
+    console["tenant"] = settings.tenant;
   return json_response(kOk, console);
 }
 

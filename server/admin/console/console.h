@@ -17,6 +17,8 @@ struct Detour;
 
 struct ConsoleSettings {
   std::int32_t node_id = -1;
+  std::string version = {};  // Of Muir.  Both are empty for a tenant.
+  std::string commit = {};
   bool is_writable = false;
   std::string bootstrap_servers;                 // Empty if the console has nothing to connect to.
   std::shared_ptr<const NodeSecurity> security;  // Null: in plaintext, without a login.

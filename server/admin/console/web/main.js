@@ -83,6 +83,7 @@ async function loadSession(view) {
     session.user && `Signed in as ${session.user}`,
     session.user && (session.role === "kafka" ? "Your ACLs apply" : `Role: ${session.role}`),
     session.writable ? "Changes are allowed" : "Read-only",
+    session.version && `Muir ${session.version} (${session.commit})`,
   ].filter(Boolean).join("\n");
 }
 
