@@ -1,4 +1,4 @@
-# Compiles for arm64 on another machine.  compat-tests/install/arm64/run-tests makes the root: Debian's libraries for arm64.
+# Compiles for arm64 on another machine.  cmake/make-arm64-root makes the root: Debian's libraries for arm64.
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
 set(CMAKE_CXX_COMPILER aarch64-linux-gnu-g++)

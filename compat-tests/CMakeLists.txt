@@ -176,6 +176,7 @@ muir_compat_test(addresses 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}
 set_tests_properties(compat/addresses PROPERTIES SKIP_RETURN_CODE 77)
 muir_compat_test(busy-connections 180 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/busy_connections_test.py)
 muir_compat_test(settings-files 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/settings_files_test.py)
+muir_compat_test(other-systems 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/install/package/other_systems_test.py)
 muir_compat_test(container-variables 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/install/container/variables_test.py)
 muir_compat_test(container-mounts 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/install/container/mounts_test.py)
 muir_compat_test(testcontainers 900 /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/install/test_libraries/modules_test.py)

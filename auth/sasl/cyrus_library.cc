@@ -35,6 +35,8 @@ int initialize_server(const sasl_callback_t* callbacks) { return ::sasl_server_i
 
 }  // namespace
 
+void set_plugin_directory(std::string directory) { ::sasl_set_path(SASL_PATH_TYPE_PLUGIN, directory.data()); }
+
 const char* start_client() {
   static const char* const kProblem = start(::sasl_client_init);
   return kProblem;

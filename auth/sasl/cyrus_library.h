@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <string>
 
 #include <sasl/sasl.h>
 
@@ -17,6 +18,9 @@ template <class Function>
 auto callback(Function* function) {
   return reinterpret_cast<int (*)()>(reinterpret_cast<void (*)()>(function));
 }
+
+// Replaces the directory of the plug-ins.  Call it before any other thread exists.
+void set_plugin_directory(std::string directory);
 
 // Load the plug-ins of one side at the first call.  Return null, or why the library cannot be used.  May be called from
 // any thread.

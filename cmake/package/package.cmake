@@ -3,6 +3,9 @@ include(GNUInstallDirs)
 set(package_dir ${CMAKE_CURRENT_LIST_DIR})
 
 install(TARGETS muir RUNTIME COMPONENT program)
+# bin/muir of the archive and the RPM, which `./dev release` makes.
+add_executable(launcher EXCLUDE_FROM_ALL ${package_dir}/launcher.cc)
+target_link_options(launcher PRIVATE -static -s -Wl,--gc-sections)
 # Not in PATH: the scripts of Apache Kafka may be installed, too.
 file(GLOB kafka_scripts CONFIGURE_DEPENDS ${package_dir}/kafka-scripts/kafka-*.sh)
 install(PROGRAMS ${kafka_scripts} DESTINATION lib/muir/bin COMPONENT program)

@@ -5,12 +5,17 @@ boost= postgres= clang_tidy=19  # The default Boost of Debian 12 is too old.  It
 packages_build=(g++ cmake ninja-build mold ccache pkg-config python3 "libboost$boost-dev" "libboost-json$boost-dev"
   "libboost-url$boost-dev" libfmt-dev libspdlog-dev libcli11-dev libre2-dev libxxhash-dev zlib1g-dev liblz4-dev libsnappy-dev libzstd-dev
   libssl-dev libkrb5-dev libsasl2-dev libcurl4-openssl-dev libpugixml-dev libprotozero-dev libbenchmark-dev)
+packages_plugins=(libsasl2-modules libsasl2-modules-db libsasl2-modules-gssapi-mit)
 packages_test=(libgtest-dev libgmock-dev clang-19 libclang-rt-19-dev clang-format-19 universal-ctags git librdkafka-dev kcat
   openjdk-17-jdk-headless maven openssl python3-venv python3-yaml strace e2fsprogs iproute2 nftables prometheus
   krb5-kdc krb5-admin-server krb5-user libsasl2-modules libsasl2-modules-gssapi-mit sasl2-bin slapd
   "libboost-context$boost-dev" curl jq gnuplot-nox)
 packages_lint=("clang-tidy-$clang_tidy")
 packages_package=(dpkg-dev file debootstrap systemd-container)
+packages_release=(dpkg-dev file rpm)
+packages_release_test=(busybox-static)
+packages_publish=(gh)
+packages_git=(git)
 packages_arm64=(g++-aarch64-linux-gnu qemu-user)
 packages_kernel_tls=(qemu-system-x86 busybox-static)
 packages_suites=(make rapidjson-dev)
@@ -25,8 +30,19 @@ packages_kubernetes=(iproute2 iptables jq)
 command -v npm >/dev/null || packages_test+=(nodejs npm)
 command -v cargo >/dev/null || packages_suites+=(cargo-web rustc-web)
 
+# Other systems lack apt, or its packages have other names or are too old.
+knows_packages() {
+  command -v apt-get >/dev/null &&
+    ! grep -Eqs '^(VERSION|UBUNTU|DEBIAN)_CODENAME="?(buster|bullseye|bionic|focal|jammy)' /etc/os-release
+}
+
 install_packages() {
   local set missing=() package
+  if ! knows_packages; then
+    [[ $* = build ]] || { echo "./dev: this command needs Debian 12 or 13, or Ubuntu 24.04.  Here, use ./dev build or ./dev run" >&2; exit 1; }
+    "$(dirname "${BASH_SOURCE[0]}")/../../cmake/check-requirements" || exit 1
+    return 0
+  fi
   for set in "$@"; do
     local -n wanted=packages_$set
     for package in "${wanted[@]}"; do

@@ -23,6 +23,7 @@
 #include "server/cli/tiered/tiered_command.h"
 #include "server/config/login_config_file.h"
 #include "server/process/configuration_file.h"
+#include "server/process/program_files.h"
 #include "server/process/run_broker.h"
 #include "server/process/run_proxy.h"
 #include "server/process/version.h"
@@ -156,10 +157,12 @@ void add_explain(const server::Command& acl, server::ExplainArguments& arguments
 }  // namespace
 
 int main(int argc, char** argv) {
+  server::adopt_launcher();
   keep_some_memory();
   server::adopt_kerberos_file();
-  const server::CommandLine command_line("Muir: a Kafka broker and controller",
-                                         fmt::format("muir {} (Kafka {})", server::kVersion, server::kKafkaVersion));
+  const server::CommandLine command_line(
+      "Muir: a Kafka broker and controller",
+      fmt::format("muir {} (Kafka {}) commit {}", server::kVersion, server::kKafkaVersion, server::kCommit));
   const server::Command program = command_line.program();
 
   server::BrokerArguments broker_arguments;

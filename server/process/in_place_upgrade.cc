@@ -4,12 +4,10 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
 
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <signal.h>
-#include <sys/auxv.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
@@ -28,23 +26,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr const char* kStateVariable = "MUIR_UPGRADE_STATE_FD";
-constexpr const char* kRunningProgram = "/proc/self/exe";  // Also after its file was deleted.
-
-// Returns the path by which this program was started.  Symbolic links stay in it, because an upgrade may replace them.
-std::string path_of_program() {
-  // NOLINTNEXTLINE(performance-no-int-to-ptr): the kernel passes the pointer as a number.
-  const auto* const started = reinterpret_cast<const char*>(::getauxval(AT_EXECFN));
-  std::error_code error;
-  if (started != nullptr && fs::equivalent(started, kRunningProgram, error)) return fs::absolute(started, error);
-  return fs::read_symlink(kRunningProgram, error);
-}
-
-std::vector<std::string> arguments_of_process() {
-  std::ifstream file("/proc/self/cmdline");
-  std::vector<std::string> arguments;
-  for (std::string argument; std::getline(file, argument, '\0');) arguments.push_back(argument);
-  return arguments;
-}
 
 // Returns a text that changes when the file is replaced or written.
 std::string identity_of(const std::string& path) {
@@ -84,10 +65,10 @@ ConfigResult<> InPlaceUpgrade::open() {
   ::sigemptyset(&upgrade_signal);
   ::sigaddset(&upgrade_signal, SIGUSR2);
   ::pthread_sigmask(SIG_BLOCK, &upgrade_signal, nullptr);
-  arguments_ = arguments_of_process();
+  files_ = program_files();
   const char* const variable = std::getenv(kStateVariable);
   if (variable == nullptr) {
-    state_.program = path_of_program();
+    state_.program = files_.started;
     state_.reports = create_upgrade_reports();
     return {};
   }
@@ -133,7 +114,7 @@ void InPlaceUpgrade::report_start() {
 
 ConfigResult<> InPlaceUpgrade::check(const std::vector<std::uint16_t>& ports) {
   checked_file_ = identity_of(state_.program);
-  if (auto asked = ask_successor(state_.program, arguments_, ports); !asked) return asked;
+  if (auto asked = ask_successor(state_.program, files_.arguments, ports); !asked) return asked;
   state_file_ = OwnedFd(::memfd_create("muir-upgrade-state", MFD_CLOEXEC));
   if (!state_file_) return invalid_config("failed to create the file for the state: " + last_system_error().message());
   return {};
@@ -161,8 +142,8 @@ std::string InPlaceUpgrade::execute(const std::string& program) {
   ::fcntl(state_file_.get(), F_SETFD, 0);
   ::setenv(kStateVariable, std::to_string(state_file_.get()).c_str(), 1);
   std::vector<char*> arguments;
-  arguments.reserve(arguments_.size() + 1);
-  for (std::string& argument : arguments_) arguments.push_back(argument.data());
+  arguments.reserve(files_.arguments.size() + 1);
+  for (std::string& argument : files_.arguments) arguments.push_back(argument.data());
   arguments.push_back(nullptr);
   std::fflush(nullptr);
   ::execv(program.c_str(), arguments.data());
@@ -177,7 +158,7 @@ int InPlaceUpgrade::execute() {
   const bool is_checked = identity_of(state_.program) == checked_file_;
   state_.failure = is_checked ? execute(state_.program) : "the file has changed since its check";
   return fail(fmt::format("Failed to execute {}: {}. Failed to execute the old program: {}", state_.program,
-                          state_.failure, execute(kRunningProgram)));
+                          state_.failure, execute(files_.running)));
 }
 
 }  // namespace muir::server

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "server/process/program_files.h"
 #include "server/process/upgrade_state.h"
 
 namespace muir::server {
@@ -41,7 +42,7 @@ class InPlaceUpgrade {
   UpgradeState state_;  // For the next program.
   Handover inherited_;
   bool was_upgraded_ = false;
-  std::vector<std::string> arguments_;
+  ProgramFiles files_;
   std::string checked_file_;  // Identifies the file that prepare() has checked.
   OwnedFd state_file_;        // Created before the node stops, when a failure does no harm.
 };

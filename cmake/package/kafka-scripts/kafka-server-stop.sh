@@ -44,6 +44,7 @@ fi
 running=0 selected=()
 for process in /proc/[0-9]*; do
   { mapfile -d '' words <"$process/cmdline"; } 2>/dev/null || continue
+  [[ ${words[1]:-} != --library-path ]] || words=("${words[@]:3}")  # The archive runs the program by its loader.
   [[ ${#words[@]} -gt 1 && ${words[0]##*/} = muir && ${words[1]} = broker ]] || continue
   # A process in a container has an id in more than one namespace.
   ! grep -Eqs '^NSpid:\s+[0-9]+\s+[0-9]' "$process/status" || continue

@@ -25,9 +25,9 @@ exec chroot --userspec=muir:muir "$0" "$@"
 class CleanRoot:
     """What `debootstrap` makes, copied into `folder`.  Debian's mirror is asked once."""
 
-    def __init__(self, folder: pathlib.Path) -> None:
+    def __init__(self, folder: pathlib.Path, release: str = RELEASE) -> None:
         self.path = folder
-        made = made_once(f"debian-{RELEASE}", [], lambda cached: step("debootstrap", "--variant=minbase", RELEASE, cached / "root"))
+        made = made_once(f"debian-{release}", [], lambda cached: step("debootstrap", "--variant=minbase", release, cached / "root"))
         step("cp", "-a", made / "root", folder)
         step("cp", "-L", "/etc/resolv.conf", self.inside("/etc/resolv.conf"))
         self.inside("/etc/hosts").write_text("127.0.0.1 localhost\n", encoding="ascii")  # As an installer does.
