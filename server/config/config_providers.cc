@@ -21,7 +21,7 @@ namespace {
 
 constexpr std::string_view kProviders = "config.providers";
 
-enum class ProviderKind : std::uint8_t { file, directory, environment, secret, config_map };
+enum class ProviderKind : std::uint8_t { file, directory, environment, secret, config_map, node };
 
 constexpr std::pair<std::string_view, ProviderKind> kClasses[] = {
     {"org.apache.kafka.common.config.provider.FileConfigProvider", ProviderKind::file},
@@ -29,6 +29,7 @@ constexpr std::pair<std::string_view, ProviderKind> kClasses[] = {
     {"org.apache.kafka.common.config.provider.EnvVarConfigProvider", ProviderKind::environment},
     {"io.strimzi.kafka.KubernetesSecretConfigProvider", ProviderKind::secret},
     {"io.strimzi.kafka.KubernetesConfigMapConfigProvider", ProviderKind::config_map},
+    {"muir.KubernetesNodeConfigProvider", ProviderKind::node},
 };
 
 struct Provider {
@@ -37,7 +38,13 @@ struct Provider {
   std::shared_ptr<re2::RE2> allowed_names;  // Null: every name.
   std::string separator = "\n";             // Between the values of a Kubernetes resource that match a pattern.
 
-  bool reads_kubernetes() const { return kind == ProviderKind::secret || kind == ProviderKind::config_map; }
+  // Returns nothing if the provider does not read from Kubernetes.
+  std::optional<kubernetes::ResourceKind> resource_kind() const {
+    if (kind == ProviderKind::secret) return kubernetes::ResourceKind::secret;
+    if (kind == ProviderKind::config_map) return kubernetes::ResourceKind::config_map;
+    if (kind == ProviderKind::node) return kubernetes::ResourceKind::node;
+    return std::nullopt;
+  }
 };
 using Providers = std::map<std::string, Provider, std::less<>>;
 
@@ -113,7 +120,7 @@ class Resolver {
     const auto at = providers_.find(name);
     if (at == providers_.end()) return std::optional<std::string>();
     const Provider& provider = at->second;
-    if (provider.reads_kubernetes()) return read_from_kubernetes(provider, path, key);
+    if (const auto kind = provider.resource_kind()) return read_from_kubernetes(provider, *kind, path, key);
     if (provider.kind == ProviderKind::environment) {
       if (!path.empty())
         return invalid_config("Path is not supported for EnvVarConfigProvider, invalid value '" + path + "'");
@@ -150,12 +157,11 @@ class Resolver {
   }
 
   // Unlike Kafka's providers, Strimzi's replace a variable without a value by an empty text.
-  Value read_from_kubernetes(const Provider& provider, const std::string& path, const std::string& pattern) {
-    using kubernetes::ResourceKind;
+  Value read_from_kubernetes(const Provider& provider, kubernetes::ResourceKind kind, const std::string& path,
+                             const std::string& pattern) {
     is_from_kubernetes_ = true;
     if (!kubernetes::is_key_pattern(pattern))
       return invalid_config(fmt::format("{}:{} is not a key, or a pattern with *, ? and [...]", path, pattern));
-    const auto kind = provider.kind == ProviderKind::secret ? ResourceKind::secret : ResourceKind::config_map;
     auto resource = resources_.find({kind, path});
     if (resource == resources_.end()) {
       auto data = sources_.resource(kind, path);

@@ -83,20 +83,33 @@ std::string explain_status(int status) {
 
 bool is_object_name(const std::string& name) { return re2::RE2::FullMatch(name, "[a-z0-9][-.a-z0-9]*"); }
 
+struct PathError {
+  std::string message;
+};
+
+// Returns the part of the resource's URL after /api/v1/.
+BasicResult<std::string, PathError> api_path_of(ResourceKind kind, const std::string& path) {
+  if (kind == ResourceKind::node) {
+    if (!is_object_name(path)) return PathError{"expected a name with lower-case letters, digits, dots and hyphens"};
+    return "nodes/" + path;
+  }
+  const std::size_t slash = path.find('/');
+  const FileText space = slash == std::string::npos ? own_namespace() : FileText(path.substr(0, slash));
+  if (!space) return PathError{space.error().message};
+  const std::string name = slash == std::string::npos ? path : path.substr(slash + 1);
+  if (!is_object_name(*space) || !is_object_name(name))
+    return PathError{"expected NAMESPACE/NAME or NAME, with lower-case letters, digits, dots and hyphens"};
+  return fmt::format("namespaces/{}/{}/{}", *space, kind == ResourceKind::secret ? "secrets" : "configmaps", name);
+}
+
 DataResult request_resource(ResourceKind kind, const std::string& path) {
   const std::string server = server_url();
   if (server.empty()) return std::string("this process is not in a pod: KUBERNETES_SERVICE_HOST is not set");
-  const std::size_t slash = path.find('/');
-  const FileText space = slash == std::string::npos ? own_namespace() : FileText(path.substr(0, slash));
-  if (!space) return space.error().message;
-  const std::string name = slash == std::string::npos ? path : path.substr(slash + 1);
-  if (!is_object_name(*space) || !is_object_name(name))
-    return std::string("expected NAMESPACE/NAME or NAME, with lower-case letters, digits, dots and hyphens");
+  const auto api_path = api_path_of(kind, path);
+  if (!api_path) return api_path.error().message;
   const auto call = authenticated_call();
   if (!call) return call.error();
-  const std::string_view plural = kind == ResourceKind::secret ? "secrets" : "configmaps";
-  const auto response =
-      call_with_retries(fmt::format("{}/api/v1/namespaces/{}/{}/{}", server, *space, plural, name), *call);
+  const auto response = call_with_retries(fmt::format("{}/api/v1/{}", server, *api_path), *call);
   if (!response) return response.error().message;
   if (response->status != 200) return explain_status(response->status);
   return parse_resource(kind, response->body);

@@ -14,7 +14,10 @@
 
 namespace muir::server::kubernetes {
 
-std::string_view name_of(ResourceKind kind) { return kind == ResourceKind::secret ? "Secret" : "ConfigMap"; }
+std::string_view name_of(ResourceKind kind) {
+  if (kind == ResourceKind::node) return "Node";
+  return kind == ResourceKind::secret ? "Secret" : "ConfigMap";
+}
 
 DataResult parse_resource(ResourceKind kind, std::string_view json) {
   Error error;
@@ -23,7 +26,8 @@ DataResult parse_resource(ResourceKind kind, std::string_view json) {
   if (named == nullptr || !named->is_string() || std::string_view(named->get_string()) != name_of(kind))
     return fmt::format("the response is not a {} in JSON", name_of(kind));
   ResourceData data;
-  const boost::json::value* const entries = root.find_pointer("/data", error);
+  const boost::json::value* const entries =
+      root.find_pointer(kind == ResourceKind::node ? "/metadata/labels" : "/data", error);
   if (entries == nullptr || entries->is_null()) return data;
   if (!entries->is_object()) return std::string("its data is not an object");
   for (const auto& entry : entries->get_object()) {

@@ -9,9 +9,9 @@
 
 namespace muir::server::kubernetes {
 
-enum class ResourceKind : std::uint8_t { secret, config_map };
+enum class ResourceKind : std::uint8_t { secret, config_map, node };
 
-// The values of a Secret or a ConfigMap by their keys.  Never log them.
+// The values of a Secret or a ConfigMap, or the labels of a Node, by their keys.  Never log them.
 using ResourceData = std::map<std::string, std::string>;
 using DataResult = BasicResult<ResourceData, std::string>;
 
