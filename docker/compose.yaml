@@ -1,5 +1,6 @@
 # One node: docker compose -f docker/compose.yaml up
 # It serves this machine at localhost:9092, and other containers of this file at kafka:19092.
+# The console is at http://localhost:9404/.  Nothing here has a login, so the ports are published only on loopback.
 services:
   kafka:
     image: muir
@@ -7,7 +8,8 @@ services:
       context: ..
       dockerfile: docker/Dockerfile
     ports:
-      - "9092:9092"
+      - "127.0.0.1:9092:9092"
+      - "127.0.0.1:9404:9404"
     volumes:
       - data:/var/lib/kafka/data
     environment:
@@ -22,6 +24,8 @@ services:
       KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: 1
       KAFKA_TRANSACTION_STATE_LOG_REPLICATION_FACTOR: 1
       KAFKA_TRANSACTION_STATE_LOG_MIN_ISR: 1
+      KAFKA_MUIR_ADMIN_LISTENER: 0.0.0.0:9404
+      KAFKA_MUIR_ADMIN_ALLOW_INSECURE_CONSOLE: "true"
 
 volumes:
   data:

@@ -10,6 +10,9 @@ using enum Fate;
 
 // Columns: name, type, default, rule, importance, scope, fate, note, sample, internal.
 constexpr ConfigKey kMuirKeys[] = {
+    {"muir.admin.allow.insecure.console", BOOLEAN, "false", any_value(), MEDIUM, read_only, honoured,
+     "Whether `muir.admin.listener` serves everything on any address as it does on loopback, without TLS or without "
+     "authentication. It is for a container whose port only its host or a reverse proxy reaches."},
     {"muir.admin.allow.insecure.metrics", BOOLEAN, "false", any_value(), MEDIUM, read_only, honoured,
      "Whether `muir.admin.listener` may have another address than loopback without TLS and authentication. It then "
      "serves only the metrics and the health checks. The metrics name all topics and groups."},

@@ -90,12 +90,14 @@ ConfigResult<std::optional<AdminSettings>> AdminSettings::from(const ConfigMap& 
         "muir.admin.tenants.enable needs muir.admin.users.file or muir.admin.principals, because a request without a "
         "password would be the operator's");
   if (admin.is_on_loopback() || (admin.has_tls && admin.authenticates())) return std::optional(admin);
+  if (is_enabled_in(settings, "muir.admin.allow.insecure.console")) return std::optional(admin);
   admin.serves_only_metrics = is_enabled_in(settings, "muir.admin.allow.insecure.metrics");
   if (!admin.serves_only_metrics) {
     return invalid_config(
         "muir.admin.listener is not on loopback, so it needs https:// and muir.admin.users.file or "
         "muir.admin.principals.  To serve only metrics and health checks without them, set "
-        "muir.admin.allow.insecure.metrics=true");
+        "muir.admin.allow.insecure.metrics=true.  If only this machine or a reverse proxy reaches the port, set "
+        "muir.admin.allow.insecure.console=true");
   }
   if (admin.authenticates())
     return invalid_config(

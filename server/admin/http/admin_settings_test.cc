@@ -32,6 +32,13 @@ TEST(AdminSettings, NeverTakesPasswordsInTheClearFromTheNetwork) {
                                     {"muir.admin.allow.insecure.metrics", "true"}}));
 }
 
+TEST(AdminSettings, ServesTheConsoleOnAnyAddressIfThatIsAllowed) {
+  ConfigMap keys{{"muir.admin.listener", "0.0.0.0:1"}, {"muir.admin.allow.insecure.console", "true"}};
+  EXPECT_FALSE(AdminSettings::from(keys).value()->serves_only_metrics);
+  keys["muir.admin.users.file"] = "users";
+  EXPECT_TRUE(AdminSettings::from(keys).value()->authenticates());
+}
+
 TEST(AdminSettings, AdmitsTenantsOnlyIfTheOperatorHasToAuthenticate) {
   ConfigMap keys{{"muir.admin.listener", "9404"}, {"muir.admin.tenants.enable", "true"}};
   EXPECT_FALSE(AdminSettings::from(keys));

@@ -43,6 +43,20 @@ bool is_same_origin(std::string_view origin, std::string_view host) {
 
 HttpResponse refusal(int status, std::string_view why) { return {.status = status, .body = fmt::format("{}\n", why)}; }
 
+// A reverse proxy may replace Host, so the comparison with Origin comes last.
+std::optional<HttpResponse> check_site(const ReceivedRequest& received) {
+  // No page can set this header.  Browsers send it only by HTTPS and to loopback, where no name can be rebound.
+  if (received.fetch_site == "same-origin") return std::nullopt;
+  if (!received.fetch_site.empty()) return refusal(403, "Requests from other sites are refused.");
+  // Another site can add a header only after a CORS preflight, which always fails.  A site that makes its own name
+  // resolve to the proxy needs no preflight, but the browser has no password for that name.
+  if (received.has_requested_with && !received.request.user.empty()) return std::nullopt;
+  if (received.origin.empty() || is_same_origin(received.origin, received.host)) return std::nullopt;
+  return refusal(403,
+                 "Requests from other sites are refused: the Origin header does not match the Host header. Behind a "
+                 "reverse proxy, use HTTPS or muir.admin.users.file, or pass on the Host header with its port.");
+}
+
 std::optional<AdminRole> role_named(std::string_view text) {
   for (const AdminRole role : {AdminRole::metrics, AdminRole::viewer, AdminRole::admin})
     if (to_lower(trim(text)) == role_name(role)) return role;
@@ -77,8 +91,7 @@ HttpResponse too_many_requests(std::string_view why) {
 
 std::optional<HttpResponse> check_write(const ReceivedRequest& received) {
   if (received.request.method == "GET" || received.request.method == "HEAD") return std::nullopt;
-  if (!received.origin.empty() && !is_same_origin(received.origin, received.host))
-    return refusal(403, "Requests from other sites are refused.");
+  if (auto refused = check_site(received)) return refused;
   // Browsers send POST to other sites without asking them first, but not with this type.
   const bool needs_type = received.request.method == "POST" || !received.request.body.empty();
   if (needs_type && !starts_with_ignoring_case(received.content_type, "application/json"))
@@ -153,7 +166,8 @@ std::optional<HttpResponse> admit(ReceivedRequest& received, const AdminSettings
     return refusal(403, "A client certificate of muir.admin.principals is required.");
   } else if (!settings.serves_only_metrics && !is_local_name(received.host)) {
     return refusal(403,
-                   "Without authentication the host must be localhost or an IP address; see muir.admin.users.file.");
+                   "Without authentication the Host header must be localhost or an IP address, also behind a reverse "
+                   "proxy; see muir.admin.users.file.");
   } else {
     received.request.role = AdminRole::admin;
   }

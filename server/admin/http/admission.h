@@ -50,7 +50,8 @@ class AdminUsers {
 // Besides authenticating, it keeps other sites from using the operator's browser to read or write.
 std::optional<HttpResponse> admit(ReceivedRequest& received, const AdminSettings& settings, const AdminUsers& users);
 
-// Returns the refusal of a change that another site may have caused.  admit() includes this check.
+// Returns the refusal of a change that another site may have caused.  admit() includes this check.  The user of the
+// request must have been set.
 std::optional<HttpResponse> check_write(const ReceivedRequest& received);
 
 HttpResponse password_required(std::string_view why);

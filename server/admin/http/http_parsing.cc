@@ -81,6 +81,8 @@ HttpRequestParser::State HttpRequestParser::finish() {
   if (is_absolute) received_.host.assign(url->encoded_authority().data(), url->encoded_authority().size());
   received_.accepts_gzip = lists_gzip(message[http::field::accept_encoding]);
   received_.origin = message[http::field::origin];
+  received_.fetch_site = message["Sec-Fetch-Site"];
+  received_.has_requested_with = message.count("X-Requested-With") > 0;
   received_.content_type = message[http::field::content_type];
   received_.authorization = message[http::field::authorization];
   received_.keeps_alive = message.keep_alive() && message.version() >= 11;

@@ -14,9 +14,11 @@ struct ReceivedRequest {
   HttpRequest request;
   std::string host;
   std::string origin;
+  std::string fetch_site;  // Sec-Fetch-Site.
   std::string content_type;
   std::string authorization;
-  std::string principal;  // Empty if the client has no certificate.
+  std::string principal;            // Empty if the client has no certificate.
+  bool has_requested_with = false;  // X-Requested-With, which the console sets.
   bool keeps_alive = false;
   bool accepts_gzip = false;
 };

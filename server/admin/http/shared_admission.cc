@@ -31,9 +31,9 @@ std::optional<HttpResponse> SharedAdmission::respond(ReceivedRequest& received, 
     return handler.error();
   }
   guesses_.succeeded(*attempt);
-  if (auto refusal = check_write(received)) return refusal;
   request.user = given->name;
   request.role = AdminRole::kafka;
+  if (auto refusal = check_write(received)) return refusal;
   return (*handler)(request);
 }
 

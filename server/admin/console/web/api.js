@@ -47,6 +47,7 @@ export async function get(view, segments, query = {}) {
 }
 
 export async function send(method, segments, body = {}) {
-  const headers = { "Content-Type": "application/json" };
+  // The second header shows that this page has sent the request, also if a reverse proxy replaces Host.
+  const headers = { "Content-Type": "application/json", "X-Requested-With": "fetch" };
   return parse(await fetchText(address(segments, {}), { method, headers, body: JSON.stringify(body) }));
 }
