@@ -7,6 +7,7 @@
 
 #include "server/config/config_text.h"
 #include "server/config/key_table.h"
+#include "server/config/metric_reporters.h"
 #include "server/config/protection.h"
 #include "server/config/reconfiguration.h"
 
@@ -50,6 +51,9 @@ bool is_for_one_broker(std::string_view name) {
 
 // A dynamic value by the row of its key, or of the key behind a listener's prefix.  Unknown keys have no row to break.
 ConfigResult<> check_type(const std::string& name, const std::string& value) {
+  if (name == kReporterAllowListKey) {
+    if (const auto patterns = parse_allow_list(value); !patterns) return patterns.error();
+  }
   const std::string_view of_listener = strip_listener_prefix(name);
   const ConfigKey* key = find_broker_key(of_listener.empty() ? std::string_view(name) : of_listener);
   if (key == nullptr || key->scope == Scope::read_only) return {};

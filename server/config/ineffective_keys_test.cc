@@ -43,8 +43,41 @@ TEST(IneffectiveKeys, LeavesOutWhatHasAnEffect) {
                         {"super.users", "User:a"},
                         {"muir.shards", "1"},
                         {"listener.name.plaintext.max.connections", "5"},
-                        {"listener.name.controller.plain.sasl.jaas.config", "x"}}),
+                        {"muir.admin.listener", "https://:9404"},
+                        {"listener.name.muir_admin.ssl.keystore.location", "/x"}}),
             "");
+}
+
+TEST(IneffectiveKeys, NamesKeysOfWhatIsNotEnabled) {
+  for (const std::string key : {"listener.name.controller.plain.sasl.jaas.config", "muir.admin.users.file",
+                                "listener.name.plaintext.ssl.keystore.location"}) {
+    EXPECT_EQ(
+        named_with({{key, "x"}}),
+        "Configuration keys without effect. For a protocol, mechanism or feature that is not enabled: " + key + ".");
+  }
+}
+
+TEST(IneffectiveKeys, NamesAListenerInUpperCase) {
+  EXPECT_NE(named_with({{"listener.name.PLAINTEXT.max.connections", "5"}}).find("in lower case"), std::string::npos);
+}
+
+TEST(IneffectiveKeys, NamesDynamicSettingsByReason) {
+  const BrokerConfig file = BrokerConfig::load(BrokerConfig::embedded_default()).value();
+  const ConfigMap settings{{"log.retention.ms", "5"},
+                           {"leader.replication.throttled.rate", "5"},
+                           {"num.io.threads", "9"},
+                           {"super.users", "User:a"},
+                           {"num.recovery.threads.per.data.dir", "3"}};
+  EXPECT_EQ(name_ineffective_dynamic_keys(file.with_dynamic(settings, {}).value(), file),
+            "Dynamic settings without effect. Not used by this version: num.io.threads. Read only from the file: "
+            "super.users. Read at the next start: num.recovery.threads.per.data.dir.");
+}
+
+TEST(IneffectiveKeys, NamesAKeyOfTheStartOnlyWhileItDiffersFromThatStart) {
+  const BrokerConfig file = BrokerConfig::load(BrokerConfig::embedded_default()).value();
+  const BrokerConfig changed = file.with_dynamic({{"num.recovery.threads.per.data.dir", "3"}}, {}).value();
+  EXPECT_FALSE(name_ineffective_dynamic_keys(changed, changed));
+  EXPECT_TRUE(name_ineffective_dynamic_keys(file, changed));
 }
 
 TEST(IneffectiveKeys, LeavesOutDefaultsAndKafkasSampleFile) {

@@ -6,42 +6,12 @@
 
 #include "server/config/config_text.h"
 #include "server/config/endpoint.h"
+#include "server/config/ineffective_keys.h"
 #include "server/config/key_table.h"
 #include "server/config/protection.h"
 
 namespace muir::server {
 namespace {
-
-bool tunes_java_client(std::string_view key) {
-  constexpr std::string_view kTuning[] = {"acks",
-                                          "batch.size",
-                                          "buffer.memory",
-                                          "client.dns.lookup",
-                                          "enable.idempotence",
-                                          "enable.metrics.push",
-                                          "max.in.flight.requests.per.connection",
-                                          "max.request.size",
-                                          "metadata.recovery.strategy",
-                                          "metric.reporters",
-                                          "receive.buffer.bytes",
-                                          "retries",
-                                          "send.buffer.bytes",
-                                          "connections.max.idle.ms",
-                                          "default.api.timeout.ms",
-                                          "delivery.timeout.ms",
-                                          "linger.ms",
-                                          "max.block.ms",
-                                          "metadata.max.age.ms",
-                                          "metadata.max.idle.ms",
-                                          "reconnect.backoff.max.ms",
-                                          "reconnect.backoff.ms",
-                                          "request.timeout.ms",
-                                          "retry.backoff.max.ms",
-                                          "retry.backoff.ms",
-                                          "socket.connection.setup.timeout.max.ms",
-                                          "socket.connection.setup.timeout.ms"};
-  return std::ranges::count(kTuning, key) > 0;
-}
 
 // A client has the same TLS and SASL keys as a broker, and the same classes are built in.
 bool is_implemented_client_key(const std::string& key, const std::string& value) {

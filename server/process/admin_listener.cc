@@ -16,6 +16,7 @@
 #include "server/kraft/channel/node_services.h"
 #include "server/kraft/quorum/active_controller.h"
 #include "server/metadata/catch_up.h"
+#include "server/metadata/dynamic_broker_config.h"
 #include "server/metadata/metadata_publisher.h"
 #include "server/net/listener_tls.h"
 #include "server/net/listening_socket.h"
@@ -71,6 +72,12 @@ ConfigResult<> open_credentials(AdminCredentials& credentials, const AdminSettin
 
 void warn_of_disabled_reporter(const ConfigError& error) {
   log_warn("Disabled Strimzi's metrics reporter", field("why", error.message));
+}
+
+ConfigMap settings_in_force(const BrokerConfig& file, const MetadataImagePtr& image) {
+  if (!image) return file.effective();
+  const auto config = with_dynamic_settings(file, *image);
+  return config ? config->effective() : file.effective();
 }
 
 // A follower keeps the name of a leader that has failed.  But an active controller writes a record when it is idle.
@@ -166,7 +173,8 @@ ConfigResult<> AdminListener::serve_status_port(const StatusPort& port) {
   log_info("Status listener started", field("key", port.key), field("host", port.host),
            field("port", bound ? *bound : port.port), field("tls", port.tls.has_value()));
   StatusServer::Sources sources{[this] { return static_cast<int>(state_.load()); },
-                                [this](const HttpRequest& request) { return scrape(request); }};
+                                [this](const HttpRequest& request) { return scrape(request); },
+                                [this] { return settings_in_force(services_.config, collector_.image()); }};
   status_servers_.push_back(std::make_unique<StatusServer>(port, std::move(sources), services_.clock));
   return status_servers_.back()->start(*fd);
 }
@@ -264,8 +272,8 @@ std::optional<HttpResponse> AdminListener::respond_to_health_check(const HttpReq
 HttpResponse AdminListener::scrape(const HttpRequest& request) {
   if (request.method != "GET") return only_get_is_allowed();
   Exposition out(prefixes_in(request));
-  out.gauge("muir_build_info", "The version of Muir, and that of Kafka which it follows.")
-      .add({{"version", kVersion}, {"kafka_version", kKafkaVersion}}, 1);
+  out.gauge("muir_build_info", "The version and the commit of Muir, and the version of Kafka which it follows.")
+      .add({{"version", kVersion}, {"kafka_version", kKafkaVersion}, {"commit", kCommit}}, 1);
   if (services_.has<BrokerServices>()) {
     out.gauge("kafka_server_kafkaserver_brokerstate",
               "1: starting, 2: loading the logs, 3: running, 6: handing over leadership, 7: shutting down.",

@@ -70,7 +70,7 @@ TransferOwner transfer_owner_of(const Services& services, const std::string& top
 
 ConfigResult<std::unique_ptr<BrokerServer>> BrokerServer::open(SharedServer& shared, ControllerChannel& controller) {
   const auto key_statuses = std::make_shared<KeyStatuses>();
-  const auto store = open_probed_store(*shared.config);
+  const auto store = open_probed_store(*shared.stored_config);
   if (!store) return store.error();
   auto keys = start_key_slots(*shared.config, key_statuses, {store->objects, store->key_prefix});
   if (!keys) return keys.error();

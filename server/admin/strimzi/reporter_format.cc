@@ -6,6 +6,7 @@
 #include <re2/re2.h>
 
 #include "server/config/config_text.h"
+#include "server/config/metric_reporters.h"
 
 namespace muir::server {
 namespace {
@@ -55,13 +56,10 @@ std::string_view take_through(std::string_view& text, std::string_view end) {
 }  // namespace
 
 ConfigResult<ReporterFormat> ReporterFormat::from(const ConfigMap& settings) {
-  constexpr std::string_view kKey = "prometheus.metrics.reporter.allowlist";
-  const auto given = settings.find(kKey);
+  auto allowed = parse_allow_list(setting_or(settings, kReporterAllowListKey, ".*"));
+  if (!allowed) return allowed.error();
   ReporterFormat format;
-  for (const std::string& text : split_list(given == settings.end() ? ".*" : trim(given->second))) {
-    const auto& pattern = format.allowed_.emplace_back(std::make_shared<const re2::RE2>(text, re2::RE2::Quiet));
-    if (!pattern->ok()) return invalid_value(kKey, text, "Not a regular expression of RE2: " + pattern->error());
-  }
+  format.allowed_ = std::move(*allowed);
   return format;
 }
 

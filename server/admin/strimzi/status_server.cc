@@ -61,7 +61,9 @@ std::optional<HttpResponse> StatusServer::respond_with_state(const HttpRequest& 
 HttpResponse StatusServer::respond_with_metrics(const HttpRequest& request) const {
   if (!has_path(request, {"metrics"})) return {.status = 404, .body = "This port serves only /metrics.\n"};
   HttpResponse response = sources_.scrape(request);
-  if (port_.format && response.status == 200) response.body = port_.format->convert(response.body);
+  if (!port_.format || response.status != 200) return response;
+  const auto current = ReporterFormat::from(sources_.settings());
+  response.body = (current ? *current : *port_.format).convert(response.body);
   return response;
 }
 

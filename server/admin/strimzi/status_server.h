@@ -16,10 +16,11 @@ std::optional<HttpResponse> respond_as_agent(const HttpRequest& request, int bro
 // Serves one StatusPort.  Owner: the AdminListener.
 class StatusServer {
  public:
-  // Both are called on the threads of the connections.
+  // All are called on the threads of the connections.
   struct Sources {
     std::function<int()> broker_state;
     HttpHandler scrape;
+    std::function<ConfigMap()> settings;  // Those in force, with the dynamic ones.
   };
 
   StatusServer(StatusPort port, Sources sources, const Clock& clock);

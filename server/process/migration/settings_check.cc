@@ -249,6 +249,8 @@ void check_effects(const BrokerConfig& config, const ConfigMap& keys, const std:
          "Check the spelling, and whether a plug-in of the Java node reads them.");
   report(Level::no_effect, ineffective.no_listener, "This node has no such listener.", "None.");
   report(Level::no_effect, ineffective.not_of_listener, "These keys cannot be set for a single listener.", "None.");
+  report(Level::no_effect, ineffective.feature_is_off,
+         "The protocol, mechanism or feature of these keys is not enabled.", "None.");
 }
 
 std::optional<UsableSettings> check_settings(const ConfigurationSource& source, Findings& findings) {
