@@ -20,6 +20,7 @@ from harness.broker_process import Broker, command_of, die_with_parent, muir_pro
 from harness.cluster.kept_records import muir
 from harness.cluster.machines import NetworkedMachine, make_bridge
 from harness.container import Container
+from harness.exposition import get
 from harness.paths import ROOT
 from harness.polling import eventually
 from harness.private_machine import be, enter
@@ -102,6 +103,16 @@ class ContainerFiles(unittest.TestCase):
         self.wait_until_healthy(nodes)
         eventually("three replicas are in sync", has_three_replicas, 120)
         self.assertEqual(muir("consume", "-b", addresses[0], "-t", "greetings", "-e"), "hello\nagain\n")
+
+    def test_the_compose_file_of_one_node_has_a_console(self) -> None:
+        service = services_of("compose.yaml")["kafka"]
+        self.assertEqual(service["ports"], ["127.0.0.1:9092:9092", "127.0.0.1:9404:9404"])
+        node = self.container(self.machines(["kafka"])["kafka"], service["environment"])
+        self.launch(node, IMAGE_COMMAND)
+        self.wait_until_healthy([node])
+        muir("produce", "-b", "kafka:19092", "-t", "greetings", given="hello\n")
+        self.assertIn("greetings", get("http://kafka:9404/api/v1/topics", {"Host": "localhost:9404"})[1])
+        self.assertEqual(status_of("kafka", 9404, "/api/v1/topics"), 403)  # Any site could have such a name.
 
     def test_the_compose_file_of_a_cluster(self) -> None:
         services = services_of("compose-cluster.yaml")
