@@ -179,6 +179,7 @@ muir_compat_test(settings-files 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE
 muir_compat_test(other-systems 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/install/package/other_systems_test.py)
 muir_compat_test(container-variables 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/install/container/variables_test.py)
 muir_compat_test(container-mounts 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/install/container/mounts_test.py)
+muir_compat_test(helm-chart 300 /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/install/kubernetes/chart_test.py)
 muir_compat_test(testcontainers 900 /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/install/test_libraries/modules_test.py)
 set_tests_properties(compat/container-mounts compat/testcontainers PROPERTIES SKIP_RETURN_CODE 77)
 muir_compat_test(container-settings 120 ${CMAKE_COMMAND} -E env LC_ALL=C.UTF-8 ${JAVA} muir.compat.ContainerEnvironments $<TARGET_FILE:muir>)

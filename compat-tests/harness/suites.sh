@@ -32,7 +32,7 @@ suite console 'every screen of the console in Chromium' 'install_packages consol
 suite image 'the container image (as root)' compat-tests/install/container/run-image-test
 suite testcontainers 'the image with Testcontainers for four languages (as root)' \
   'install_packages image && /usr/bin/python3 compat-tests/install/test_libraries/modules_test.py --full "$@"'
-suite kubernetes 'the manifests and the migration guide in Kubernetes (as root)' \
+suite kubernetes 'the Helm chart, the manifests and the migration guide in Kubernetes (as root)' \
   'install_packages image kubernetes && python3 compat-tests/install/kubernetes/kubernetes_test.py "$@"'
 
 test_isolation() {

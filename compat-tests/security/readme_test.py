@@ -30,7 +30,7 @@ for done in admin.alter_user_scram_credentials([wanted]).values():
 README, INSTALL, CONTAINERS = "README.md", "docs/start/install.md", "docs/start/containers.md"
 MIGRATION, MIGRATE_CHECK = "docs/start/migration.md", "docs/start/migrate-check.md"
 AUTHENTICATION, ACLS, QUOTAS = "docs/secure/authentication.md", "docs/secure/acls.md", "docs/secure/quotas.md"
-SECURITY, HOSTING = "docs/secure/security.md", "docs/start/hosting.md"
+SECURITY, HOSTING, KUBERNETES = "docs/secure/security.md", "docs/start/hosting.md", "docs/start/kubernetes.md"
 STRIMZI, TEST_BROKER, AUTHORIZERS = "docs/start/strimzi.md", "docs/start/test-broker.md", "docs/secure/authorizers.md"
 STRIMZI_OAUTH, OAUTH_CLIENT = "docs/secure/strimzi-oauth.md", "docs/secure/oauth-client.md"
 
@@ -66,6 +66,8 @@ ELSEWHERE = [
     (CONTAINERS, "docker compose -f docker/compose.yaml up", None, "no test has Docker; image_test.py runs the image"),
     (CONTAINERS, "echo hello | docker compose", None, "no test has Docker; image_test.py runs both commands in the image"),
     (CONTAINERS, "services:", "variables_test.py", "starts a broker with such variables and files"),
+    (KUBERNETES, "helm install", "chart_cases.py", "installs the chart with its own image"),
+    (KUBERNETES, "nodes:", "chart_test.py", "renders the chart with these values"),
     (MIGRATION, "systemctl mask muir", "migration_guide_test.py", AS_IT_STANDS),
     (MIGRATION, "runuser -u kafka", "migration_guide_test.py", AS_IT_STANDS),
     (MIGRATION, "muir cluster wait", "migration_guide_test.py", AS_IT_STANDS),

@@ -19,6 +19,7 @@ HELM_VERSION = "4.2.0"
 HELM_PACKAGE = f"kubernetes-helm-{HELM_VERSION}-h519d9b9_0"
 HELM_SHA256 = "3ffe57d53a8e727ac8c896efad0c2cd334bda2aa9d79332a0b63beccbbff693b"
 MUIR_IMAGE, KAFKA_IMAGE, PAUSE_IMAGE = "localhost/muir:test", "localhost/kafka:test", "localhost/pause:test"
+USER_OF_IMAGES = 1000
 MUIR_STRIMZI_IMAGE, KAFKA_STRIMZI_IMAGE = "localhost/muir-strimzi:test", "localhost/kafka-strimzi:test"
 
 
@@ -55,16 +56,20 @@ def helm() -> pathlib.Path:
     return pathlib.Path(made_once(f"helm-{HELM_VERSION}", [], make)) / "bin/helm"
 
 
-def export_images(folder: pathlib.Path) -> None:
+def export_images(folder: pathlib.Path, with_kafka: bool) -> None:
     """Builds Muir's images with build/muir and those of the Dockerfile here, and writes one archive for each into `folder`."""
     make_base()
     build("given", "muir-kubernetes")
-    build("given", "muir-strimzi", target="strimzi")
-    jars = kafka_jars(HARNESS / "java")
-    contexts = [f"--build-context=providers={kafka_jars(COMPAT / 'plugins/strimzi')}", f"--build-context=scripts={HERE / 'kafka_scripts'}"]
-    for stage in "kafka", "kafka-strimzi", "pause":
+    images = {"muir-kubernetes": MUIR_IMAGE, "pause": PAUSE_IMAGE}
+    stages, context = ["pause"], [str(HERE)]
+    if with_kafka:
+        build("given", "muir-strimzi", target="strimzi")
+        images |= {"muir-strimzi": MUIR_STRIMZI_IMAGE, "kafka": KAFKA_IMAGE, "kafka-strimzi": KAFKA_STRIMZI_IMAGE}
+        stages += ["kafka", "kafka-strimzi"]
+        context = [f"--build-context=providers={kafka_jars(COMPAT / 'plugins/strimzi')}",
+                   f"--build-context=scripts={HERE / 'kafka_scripts'}", str(kafka_jars(HARNESS / "java"))]
+    for stage in stages:
         buildah("build", "--isolation", "chroot", "--pull-never", "--layers", "--build-arg", f"BASE={BASE}", "--target", stage,
-                *contexts, "--file", HERE / "Dockerfile", "--tag", stage, jars)
-    for name, image in (("muir-kubernetes", MUIR_IMAGE), ("muir-strimzi", MUIR_STRIMZI_IMAGE), ("kafka", KAFKA_IMAGE),
-                        ("kafka-strimzi", KAFKA_STRIMZI_IMAGE), ("pause", PAUSE_IMAGE)):
+                "--file", HERE / "Dockerfile", "--tag", stage, *context)
+    for name, image in images.items():
         buildah("push", "--quiet", name, f"docker-archive:{folder / name}.tar:{image}")

@@ -46,7 +46,7 @@ COREDNS = f""".:53 {{
 """
 
 
-def enter() -> pathlib.Path:
+def enter(with_kafka: bool) -> pathlib.Path:
     """Runs this program again in namespaces of its own, and exits with its status.  There it returns a folder with the images."""
     if FOLDER_VARIABLE in os.environ and os.getpid() == 1:
         return pathlib.Path(os.environ[FOLDER_VARIABLE])
@@ -55,7 +55,8 @@ def enter() -> pathlib.Path:
     with tempfile.TemporaryDirectory(prefix="kubernetes-") as folder:
         with timed("fetch Kubernetes, and build the images"):
             downloads.programs()
-            downloads.export_images(pathlib.Path(folder))
+            downloads.helm()
+            downloads.export_images(pathlib.Path(folder), with_kafka)
         signal.signal(signal.SIGINT, lambda *_: None)  # After Ctrl-C the test still has to remove its containers.
         sys.exit(subprocess.run([*UNSHARE, sys.executable, *sys.argv], env={**os.environ, FOLDER_VARIABLE: folder}, check=False).returncode)
 
@@ -82,7 +83,8 @@ class Cluster:
 
     def start(self) -> None:
         os.environ["PATH"] = f"{self.programs}/bin:{self.programs}/usr/bin:{self.programs}/usr/sbin:{os.environ['PATH']}"
-        os.environ |= {"KUBECONFIG": str(self.folder / "kubeconfig"), "KUBECACHEDIR": str(self.folder / "kubectl")}
+        os.environ |= {"KUBECONFIG": str(self.folder / "kubeconfig"), "KUBECACHEDIR": str(self.folder / "kubectl"),
+                       "HELM_CACHE_HOME": str(self.folder / "helm")}
         for name in [name for name in os.environ if name.lower().endswith("_proxy")]:
             del os.environ[name]
         self.isolate()

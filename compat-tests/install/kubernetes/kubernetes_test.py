@@ -1,27 +1,28 @@
 #!/usr/bin/env python3
 """Runs docker/kubernetes.yaml, and the commands of docs/start/migration.md for Kubernetes, on a real cluster.  Needs root.
 
-It also runs the image for Strimzi.  Arguments select tests: StrimziTest, or KubernetesTest.test_NAME.
+It also runs the Helm chart and the image for Strimzi.  Arguments select tests: ChartTest, StrimziTest, or KubernetesTest.test_NAME.
 """
 
 import os
 import pathlib
 import re
 import subprocess
+import sys
 import unittest
 
 from harness.paths import ROOT
 from harness.polling import eventually
 from harness.timed_step import timed
+from install.kubernetes.chart_cases import ChartTest
 from install.kubernetes.cluster_case import ClusterCase
-from install.kubernetes.downloads import KAFKA_IMAGE, MUIR_IMAGE
+from install.kubernetes.downloads import KAFKA_IMAGE, MUIR_IMAGE, USER_OF_IMAGES
 from install.kubernetes.kubernetes import SECONDS_MAX, Cluster, apply, enter, kubectl
 from install.kubernetes.strimzi_cases import StrimziTest
 
-__all__ = ["KubernetesTest", "StrimziTest"]
+__all__ = ["ChartTest", "KubernetesTest", "StrimziTest"]
 
 HERE = pathlib.Path(__file__).resolve().parent
-USER_OF_IMAGES = 1000
 KCAT_LOGIN = ["-Xsecurity.protocol=SASL_PLAINTEXT", "-Xsasl.mechanism=PLAIN", "-Xsasl.username=admin", "-Xsasl.password=secret"]
 CLIENT_PROPERTIES = """\
 security.protocol=SASL_PLAINTEXT
@@ -84,6 +85,7 @@ class KubernetesTest(ClusterCase):
         self.assertEqual(done.returncode, 2, done.stdout)
 
     def test_the_manifests_keep_the_records_over_a_rolling_restart(self) -> None:
+        self.addCleanup(kubectl, "delete", "--filename", ROOT / "docker/kubernetes.yaml")  # The chart's objects have the same names.
         manifests = (ROOT / "docker/kubernetes.yaml").read_text(encoding="ascii")
         self.start("muir", re.sub(r"image: \S+", f"image: {MUIR_IMAGE}", manifests).replace('cpu: "1"', "cpu: 100m"))
         with self.checked_load("-b", "muir:9092"), timed("a rolling restart"):
@@ -94,7 +96,8 @@ class KubernetesTest(ClusterCase):
 
 
 if __name__ == "__main__":
-    ClusterCase.cluster = Cluster(enter())
+    selected = {argument.partition(".")[0] for argument in sys.argv[1:] if not argument.startswith("-")}
+    ClusterCase.cluster = Cluster(enter(with_kafka=selected != {"ChartTest"}))
     try:
         with timed("start Kubernetes"):
             ClusterCase.cluster.start()

@@ -1,0 +1,71 @@
+#!/bin/bash
+# Completes $SETTINGS with what differs between the pods and with the Secrets, and runs the node.  It also writes
+# /run/muir/client.properties, with which commands in the pod connect as the nodes do.
+set -euo pipefail
+umask 077
+cd /run/muir
+
+fail() {
+  echo "muir: $*" >&2
+  exit 1
+}
+
+print_identity() {
+  local index=${POD_NAME##*-} roles=() listeners=() advertised=()
+  local id=$((FIRST_NODE_ID + index))
+  if [[ $IS_BROKER = true ]]; then
+    roles+=(broker) listeners+=(CLIENT://:9092) advertised+=("CLIENT://$POD_HOST:9092")
+  fi
+  if [[ -n ${EXTERNAL_HOST:-} ]]; then
+    local host=${EXTERNAL_HOST//\{id\}/$id} port=9094
+    [[ $host != *:* ]] || host=[$host]
+    [[ -z ${FIRST_NODE_PORT:-} ]] || port=$((FIRST_NODE_PORT + index))
+    listeners+=(EXTERNAL://:9094) advertised+=("EXTERNAL://$host:$port")
+  fi
+  if ((index < CONTROLLER_COUNT)); then
+    roles+=(controller) listeners+=(CONTROLLER://:9093) advertised+=("CONTROLLER://$POD_HOST:9093")
+  fi
+  local IFS=,
+  printf '%s\n' "node.id=$id" "process.roles=${roles[*]}" "listeners=${listeners[*]}" "advertised.listeners=${advertised[*]}"
+}
+
+# Prints the password of the user $1, escaped for a JAAS text in a properties file.
+password_of() {
+  [[ -f /etc/muir/users/$1 ]] || fail "the Secret of users.secret has no key $1, which users.admins names first"
+  local password
+  password=$(<"/etc/muir/users/$1")
+  [[ -n $password && $password != *[$'\r\n']* ]] || fail "the password of $1 in users.secret must be one line of text"
+  printf '%s' "$password" | sed 's/\\/\\\\\\\\/g; s/"/\\\\"/g'
+}
+
+add_users() {
+  local login users='' file password listener
+  password=$(password_of "$NODE_USER")
+  login="org.apache.kafka.common.security.plain.PlainLoginModule required username=\"$NODE_USER\" password=\"$password\""
+  for file in /etc/muir/users/*; do
+    password=$(password_of "${file##*/}")
+    users+=" user_${file##*/}=\"$password\""
+  done
+  for listener in client controller ${EXTERNAL_HOST:+external}; do
+    printf '%s\n' "listener.name.$listener.plain.sasl.jaas.config=$login$users;" >>server.properties
+  done
+  printf '%s\n' "sasl.jaas.config=$login;" >>client.properties
+}
+
+# The node reads a key store again when it changes, but needs the key and the certificates in one file.
+write_key_store() {
+  # ..data is one version of the Secret, also while Kubernetes replaces it.
+  (cd -P /etc/muir/tls/..data && cat tls.key && echo && cat tls.crt) >key-store.new || return
+  cmp --silent key-store.new key-store.pem || mv key-store.new key-store.pem
+}
+
+{ printf '%s\n' "$SETTINGS" && print_identity; } >server.properties
+printf '%s\n' "$CLIENT_SETTINGS" | tee client.properties >console.properties
+[[ -z ${NODE_USER:-} ]] || add_users
+if [[ -d /etc/muir/tls ]]; then
+  write_key_store
+  printf '%s\n' ssl.keystore.type=PEM ssl.keystore.location=/run/muir/key-store.pem >>client.properties
+  while sleep 10; do write_key_store || true; done &
+fi
+umask 022
+exec muir broker /run/muir/server.properties --env-config=apache --format-if-needed

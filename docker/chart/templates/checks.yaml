@@ -1,0 +1,76 @@
+{{- /* Makes no object.  It refuses values that contradict each other, or the cluster that exists. */}}
+{{- $name := .Release.Name }}
+{{- $nodes := int .Values.nodes }}
+{{- if not (regexMatch "^[a-z][-a-z0-9]{0,39}$" $name) }}
+{{- fail "The name of the release must begin with a letter, and have at most 40 letters, digits and hyphens: pods and Services are named after it." }}
+{{- end }}
+{{- if eq $nodes 2 }}
+{{- fail "nodes must be 1, or 3 and more: two nodes cannot both keep a second copy of each record and lose a node." }}
+{{- end }}
+{{- with .Values.external }}
+{{- if and .type (not .allowInsecure) (ne (include "muir.protocol" $) "SASL_SSL") }}
+{{- fail "external.type needs tls.secret and users.secret. In a network that you trust, set external.allowInsecure=true." }}
+{{- end }}
+{{- if and (eq .type "LoadBalancer") (or (not .host) (and (gt $nodes 1) (not (contains "{id}" .host)))) }}
+{{- fail "external.host must give each LoadBalancer a name of its own, as in kafka-{id}.example.com." }}
+{{- end }}
+{{- end }}
+{{- if and .Values.console.enabled .Values.tls.secret (not .Values.users.secret) }}
+{{- fail "console.enabled with tls.secret needs users.secret: the console connects as the user who logs in." }}
+{{- end }}
+
+{{- $keys := keys .Values.settings }}
+{{- range .Values.env }}
+{{- $keys = append $keys (.name | trimPrefix "KAFKA_" | lower | replace "_" ".") }}
+{{- end }}
+{{- $reserved := list "node.id" "broker.id" "cluster.id" "process.roles" "log.dir" "log.dirs" "metadata.log.dir" "listeners"
+  "advertised.listeners" "listener.security.protocol.map" "inter.broker.listener.name" "controller.listener.names"
+  "controller.quorum.voters" "controller.quorum.bootstrap.servers" "muir.admin.listener" "muir.properties.encoding" }}
+{{- range $keys }}
+{{- if has . $reserved }}
+{{- fail (printf "The chart sets %s, and another value could lose the data or the quorum. Remove it from settings and env." .) }}
+{{- end }}
+{{- end }}
+
+{{- /* The volumes outlive the release, so their annotations also protect a new installation. */}}
+{{- $claims := list }}
+{{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
+{{- if regexMatch (printf "^data-%s(-controller)?-[0-9]+$" $name) .metadata.name }}
+{{- $claims = append $claims . }}
+{{- end }}
+{{- end }}
+{{- range $claims }}
+{{- $stored := .metadata.annotations | default dict }}
+{{- with get $stored "muir/quorum" }}
+{{- if ne . (include "muir.quorum" $) }}
+{{- fail (printf "The volumes belong to a cluster with %s controllers, and these values make %s ones. Other controllers would lose the quorum and the metadata. Keep nodes and controllers.count, or install another release." . (include "muir.quorum" $)) }}
+{{- end }}
+{{- end }}
+{{- with get $stored "muir/cluster-id" }}
+{{- if ne . (include "muir.clusterId" $) }}
+{{- fail (printf "The volumes belong to the cluster %s, whose id cannot change. Set clusterId to it." .) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- range $claims }}
+{{- $id := trimPrefix (printf "data-%s-" $name) .metadata.name }}
+{{- if and (ge (atoi $id) $nodes) (ne (dig "status" "phase" "" .) "Pending") }}
+{{- fail (printf "nodes=%d would remove broker %s with its replicas. First run `muir cluster remove-broker %s`, scale the StatefulSet down, and delete the claim %s." $nodes $id $id .metadata.name) }}
+{{- end }}
+{{- end }}
+
+{{- range $set := include "muir.sets" . | fromYaml }}
+{{- with lookup "apps/v1" "StatefulSet" $.Release.Namespace $set.name }}
+{{- $stored := dig "metadata" "annotations" dict (first (.spec.volumeClaimTemplates | default (list dict))) }}
+{{- with get $stored "muir/protocol" }}
+{{- if ne . (include "muir.protocol" $) }}
+{{- fail (printf "The nodes use %s, and could not reach one that restarts with %s. To change tls.secret or users.secret in this way, uninstall the release and install it again. The volumes are kept." . (include "muir.protocol" $)) }}
+{{- end }}
+{{- end }}
+{{- with get $stored "muir/volume" }}
+{{- if ne . (toJson $set.volume) }}
+{{- fail (printf "Kubernetes cannot change the volumes of the StatefulSet %s from %s. To enlarge them, edit their claims, run `kubectl delete statefulset %s --cascade=orphan`, and upgrade again." $set.name . $set.name) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
