@@ -149,7 +149,7 @@ class ChartTest(ClusterCase):
         self.assertIn("Authentication failed", refused.stderr)
         muir("topic", "create", "numbers")
         self.assertEqual(metadata(*shop)["topics"], [])
-        muir("acl", "add", "--allow-principal", "User:shop.eu-1", "--operation", "All", "--topic", "numbers")
+        muir("acl", "add", "--principal", "User:shop.eu-1", "--operation", "All", "--resource", "topic:numbers")
         before = pod_ids()
         with self.checked_load(*shop):
             issue_certificate(authority, "second")
@@ -180,8 +180,8 @@ class ChartTest(ClusterCase):
         values = VALUES | {"nodes": 1, "console": {"enabled": True}}
         self.deploy(values)
         subprocess.run(["kcat", "-b", "muir:9092", "-P", "-t", "greetings"], input=b"hello\n", timeout=SECONDS_MAX, check=True)
-        self.assertEqual(subprocess.check_output(["kcat", "-b", "muir:9092", "-G", "readers", "-o", "beginning", "-c", "1", "-q", "greetings"],
-                                                 timeout=SECONDS_MAX), b"hello\n")
+        in_group = ["kcat", "-b", "muir:9092", "-G", "readers", "-o", "beginning", "-c", "1", "-q", "greetings"]
+        self.assertEqual(subprocess.check_output(in_group, timeout=SECONDS_MAX), b"hello\n")
         self.assertIn("greetings", get("http://muir:8080/api/v1/topics", {"Host": "localhost:8080"})[1])
         self.assertEqual(get("http://muir:8080/api/v1/topics")[0], 403)
         metrics = Metrics(get("http://muir-0.muir-nodes:9404/metrics")[1])

@@ -42,7 +42,8 @@ class Warnings(unittest.TestCase):
         for key, value, reason in [
                 ("num.io.threads", "9", "Not used by this version"), ("log.retension.ms", "5", "Unknown"),
                 ("listener.name.missing.max.connections", "5", "For a listener that does not exist"),
-                ("super.users", "User:secret-name", "Read only from the file"), ("muir.topic.partitions.max", "5", "Read only from the file"),
+                ("super.users", "User:secret-name", "Read only from the file"),
+                ("muir.topic.partitions.max", "5", "Read only from the file"),
                 ("sasl.login.refresh.buffer.seconds", "5", "Read only from the file"),
                 ("num.recovery.threads.per.data.dir", "3", "Read at the next start")]:
             change(broker, {key: value})
