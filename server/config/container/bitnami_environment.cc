@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "server/config/config_text.h"
 #include "server/config/container/bitnami_sasl.h"
 #include "server/config/container/bitnami_tls.h"
 
@@ -26,6 +27,7 @@ constexpr std::string_view kOfImage[] = {
     "KAFKA_INITIAL_CONTROLLERS",
     "KAFKA_INTER_BROKER_PASSWORD",
     "KAFKA_INTER_BROKER_USER",
+    "KAFKA_KRAFT_BOOTSTRAP_SCRAM_USERS",
     "KAFKA_KRAFT_CLUSTER_ID",
     "KAFKA_MOUNTED_CONF_DIR",
     "KAFKA_TLS_CLIENT_AUTH",
@@ -102,6 +104,23 @@ std::string bitnami_settings_file(const Environment& environment) {
   return value_of(environment, "KAFKA_MOUNTED_CONF_DIR", "/bitnami/kafka/config") + "/server.properties";
 }
 
+ConfigMap bitnami_replication_defaults() {
+  ConfigMap defaults = single_node_defaults();
+  std::erase_if(defaults, [](const auto& setting) {
+    return !setting.first.ends_with(".replication.factor") && !setting.first.ends_with(".min.isr");
+  });
+  return defaults;
+}
+
+ConfigResult<std::vector<std::string>> bitnami_users_for_file(Environment environment, const ContainerFiles& files,
+                                                              const ConfigMap& keys) {
+  const std::string wanted = to_lower(value_of(environment, "KAFKA_KRAFT_BOOTSTRAP_SCRAM_USERS"));
+  if (wanted != "true" && wanted != "yes" && wanted != "1") return std::vector<std::string>{};
+  if (const auto read = read_file_variables(environment, files, has_bitnami_file_form); !read) return read.error();
+  use_current_names(environment);
+  return bitnami_scram_users(environment, keys);
+}
+
 ConfigResult<EnvironmentSettings> read_bitnami_environment(Environment environment, const ContainerFiles& files,
                                                            bool has_settings_file) {
   EnvironmentSettings settings;
@@ -116,8 +135,7 @@ ConfigResult<EnvironmentSettings> read_bitnami_environment(Environment environme
   settings.defaults = {{"log.dir", std::string(kBitnamiDataDirectory)}};
   if (has_settings_file) return settings;
 
-  for (const auto& [key, value] : single_node_defaults())
-    if (key.ends_with(".replication.factor") || key.ends_with(".min.isr")) settings.defaults[key] = value;
+  settings.defaults.merge(bitnami_replication_defaults());
   if (const auto added = add_bitnami_tls(environment, files, settings.lines); !added) return added.error();
   if (const auto added = add_bitnami_sasl(environment, files, settings); !added) return added.error();
   if (const auto added = add_bitnami_settings(environment, settings.lines); !added) return added.error();

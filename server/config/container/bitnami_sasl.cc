@@ -102,6 +102,17 @@ ConfigResult<bool> has_jaas_file(const Environment& environment, const Container
 
 }  // namespace
 
+ConfigResult<std::vector<std::string>> bitnami_scram_users(const Environment& environment, const ConfigMap& keys) {
+  const auto clients = client_users(environment);
+  if (!clients) return clients.error();
+  const auto mechanisms = [&keys](std::string_view key) { return split_list(setting_or(keys, key)); };
+  std::vector<std::string> users;
+  add_scram(mechanisms("sasl.enabled.mechanisms"), *clients, users);
+  add_scram(mechanisms("sasl.mechanism.inter.broker.protocol"), own_user(environment, Role::inter_broker), users);
+  add_scram(mechanisms("sasl.mechanism.controller.protocol"), own_user(environment, Role::controller), users);
+  return users;
+}
+
 ConfigResult<> add_bitnami_sasl(const Environment& environment, const ContainerFiles& files,
                                 EnvironmentSettings& settings) {
   const std::string enabled = value_of(environment, kMechanisms, "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512");

@@ -11,4 +11,8 @@ namespace muir::server {
 ConfigResult<> add_bitnami_sasl(const Environment& environment, const ContainerFiles& files,
                                 EnvironmentSettings& settings);
 
+// Returns the users of the variables as `muir format --add-scram` takes them, for the SCRAM mechanisms that `keys` give
+// to clients, brokers and controllers.  Fails if users and passwords differ in number.
+ConfigResult<std::vector<std::string>> bitnami_scram_users(const Environment& environment, const ConfigMap& keys);
+
 }  // namespace muir::server

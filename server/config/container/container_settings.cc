@@ -8,6 +8,7 @@
 
 #include "server/config/config_text.h"
 #include "server/config/container/bitnami_environment.h"
+#include "server/config/container/former_security.h"
 #include "server/config/container/image_family.h"
 #include "server/config/container/image_places.h"
 #include "server/config/container/kafka_environment.h"
@@ -116,6 +117,18 @@ void warn_of_unused(const std::vector<std::string>& unused, const std::string& f
   warnings.push_back(fmt::format("Environment variables without effect{}: {}", why, join(unused, ", ")));
 }
 
+// Version 0.1.0 gave such a container the defaults of bitnami/kafka.
+void warn_of_former_replication(const Environment& environment, GivenSettings& given) {
+  std::vector<std::string> unset;
+  for (const auto& [key, value] : bitnami_replication_defaults())
+    if (!given.keys.contains(key)) unset.push_back(key);
+  if (unset.empty()) return;
+  given.warnings.push_back(fmt::format(
+      "{} does not select the defaults of bitnami/kafka, as it did in Muir 0.1.0. With fewer than three brokers, set "
+      "these to 1: {}",
+      find_variable_of_bitnami(environment), join(unset, ", ")));
+}
+
 std::string describe(const FamilyChoice& choice, const std::string& file) {
   const std::string why = choice.variable.empty() ? "" : fmt::format(" because {} is set", choice.variable);
   return fmt::format("{}{}{}", to_text(choice.family), why, file.empty() ? "" : ", with " + file);
@@ -142,6 +155,8 @@ ConfigResult<ContainerSettings> read_container_settings(const std::string& famil
   const bool has_no_settings = trim(*text + variables->lines.text()).empty();
   if (has_no_settings) variables->defaults.merge(single_node_defaults());
   const std::string whole = write_properties(variables->defaults) + *text + "\n" + variables->lines.text();
+  if (family == "auto" || choice->family == ImageFamily::bitnami)
+    if (const auto kept = check_former_security(whole, environment, files, file, overrides); !kept) return kept.error();
   auto given = read_settings_text(used.empty() ? "the environment" : used, whole, overrides);
   if (!given) return invalid_config(variables->lines.name_variables(given.error().message));
   if (const auto located = locate_data(*text, variables->lines, overrides, files, *given); !located)
@@ -151,6 +166,12 @@ ConfigResult<ContainerSettings> read_container_settings(const std::string& famil
     warn_of_unread(fallbacks, used, given->warnings);
   }
   warn_of_unused(variables->unused, used, given->warnings);
+  if (choice->has_bitnami_leftovers) warn_of_former_replication(environment, *given);
+  if (choice->family == ImageFamily::bitnami && !mounted->empty()) {
+    auto users = bitnami_users_for_file(environment, files, given->keys);
+    if (!users) return users.error();
+    variables->add_scram = std::move(*users);
+  }
   ContainerSettings settings{std::move(*given),
                              std::move(variables->lines),
                              describe(*choice, used),

@@ -65,6 +65,15 @@ TEST(ContainerSettings, BitnamiTakesAMountedFileAlone) {
               ElementsAre(AllOf(HasSubstr("KAFKA_CFG_NODE_ID"), HasSubstr("/bitnami/kafka/config"))));
 }
 
+TEST(ContainerSettings, TheChartOfBitnamiCreatesScramUsersBesideItsFile) {
+  const ConfigMap files = {{"/bitnami/kafka/config/server.properties", "sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512"},
+                           {"/passwords", "secret\n"}};
+  Environment environment = {{"KAFKA_CLIENT_USERS", "ann"}, {"KAFKA_CLIENT_PASSWORDS_FILE", "/passwords"}};
+  EXPECT_THAT(read("auto", environment, files).add_scram, ElementsAre());
+  environment["KAFKA_KRAFT_BOOTSTRAP_SCRAM_USERS"] = "true";
+  EXPECT_THAT(read("auto", environment, files).add_scram, ElementsAre("SCRAM-SHA-512=[name=ann,password=secret]"));
+}
+
 TEST(ContainerSettings, LeftoversOfBitnamiHaveTheLowestPriority) {
   const auto settings = read("auto",
                              {{"KAFKA_PROCESS_ROLES", "broker"},

@@ -47,7 +47,7 @@ bool names_secure_listener(const Environment::value_type& variable) {
 ConfigResult<FamilyChoice> guess_family(const Environment& environment, const ContainerFiles& files) {
   if (const std::string variable = find_essential_of_bitnami(environment); !variable.empty())
     return FamilyChoice{ImageFamily::bitnami, variable};
-  const std::string of_bitnami = find_prefixed(environment, kOfBitnami);
+  const std::string of_bitnami = find_variable_of_bitnami(environment);
   const bool has_variable = !of_bitnami.empty();
   const bool has_file = !mounted_settings(ImageFamily::bitnami, environment, files).empty();
   const bool suggests_apache =
@@ -73,6 +73,8 @@ std::string_view to_text(ImageFamily family) {
   constexpr std::string_view kNames[] = {"apache", "confluent", "bitnami"};
   return kNames[static_cast<std::size_t>(family)];
 }
+
+std::string find_variable_of_bitnami(const Environment& environment) { return find_prefixed(environment, kOfBitnami); }
 
 ConfigResult<FamilyChoice> choose_family(std::string_view name, const Environment& environment,
                                          const ContainerFiles& files) {

@@ -17,6 +17,9 @@ enum class ImageFamily : std::uint8_t {
 
 std::string_view to_text(ImageFamily family);
 
+// Returns the first variable that only bitnami/kafka has, or "".
+std::string find_variable_of_bitnami(const Environment& environment);
+
 // The image that a container was configured for.
 struct FamilyChoice {
   ImageFamily family = ImageFamily::apache;
