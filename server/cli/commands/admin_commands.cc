@@ -3,6 +3,7 @@
 #include "server/cli/commands/access_verbs.h"
 #include "server/cli/commands/config_verbs.h"
 #include "server/cli/commands/group_verbs.h"
+#include "server/cli/commands/node_verbs.h"
 #include "server/cli/commands/topic_verbs.h"
 
 namespace muir::server {
@@ -21,6 +22,7 @@ AdminCommands::AdminCommands(const Command& program, const Command& config, cons
     : verbs_(std::make_unique<Verbs>()),
       cluster_(add_subject(program, "cluster", "Show, check and balance a cluster")) {
   add_cluster_verbs(*verbs_, cluster_);
+  add_node_verbs(*verbs_, cluster_);
   add_topic_verbs(*verbs_, add_subject(program, "topic", "Manage topics"));
   add_group_verbs(*verbs_, add_subject(program, "group", "Manage consumer, share and streams groups"));
   add_user_verbs(*verbs_, add_subject(program, "user", "Manage SCRAM users"));

@@ -5,9 +5,11 @@
 
 namespace muir::server::operations {
 
-using QuorumState = Received<wire::DescribeQuorumResponse::PartitionData>;
+struct QuorumState : Received<wire::DescribeQuorumResponse::PartitionData> {
+  std::vector<wire::DescribeQuorumResponse::Node> nodes;  // The listeners of the voters.
+};
 
 // Returns what the active controller knows about the voters and observers of the metadata log.
-OperationResult<QuorumState> read_quorum(ClusterConnection& cluster);
+OperationResult<QuorumState> read_quorum(ClusterConnection& cluster, std::string_view address = kAnyBroker);
 
 }  // namespace muir::server::operations
