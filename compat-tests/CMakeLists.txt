@@ -119,7 +119,7 @@ muir_compat_test(directory-swap/moved 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_
 muir_compat_test(transactions-on-disk 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/disk/transactions_test.py)
 muir_compat_test(old-formats 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/disk/old_formats_test.py)
 muir_compat_test(refusals 180 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/disk/refusals_test.py)
-# The oldest release here; `./dev suites adoption` takes over directories of all.
+# One release here; `./dev suites adoption` takes over directories of all.
 muir_compat_test(adoption 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/disk/adoption_test.py 3.9)
 
 add_executable(compat_load faults/node/history.cc faults/node/load.cc)
@@ -179,9 +179,10 @@ muir_compat_test(settings-files 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE
 muir_compat_test(other-systems 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/install/package/other_systems_test.py)
 muir_compat_test(container-variables 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/install/container/variables_test.py)
 muir_compat_test(container-mounts 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/install/container/mounts_test.py)
+muir_compat_test(container-commands 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/install/container/commands_test.py)
 muir_compat_test(helm-chart 300 /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/install/kubernetes/chart_test.py)
 muir_compat_test(testcontainers 900 /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/install/test_libraries/modules_test.py)
-set_tests_properties(compat/container-mounts compat/testcontainers PROPERTIES SKIP_RETURN_CODE 77)
+set_tests_properties(compat/container-mounts compat/container-commands compat/testcontainers PROPERTIES SKIP_RETURN_CODE 77)
 muir_compat_test(container-settings 120 ${CMAKE_COMMAND} -E env LC_ALL=C.UTF-8 ${JAVA} muir.compat.ContainerEnvironments $<TARGET_FILE:muir>)
 muir_compat_test(client-settings 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/client_settings_test.py)
 muir_compat_test(attacks 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/attacks/attacks.py)

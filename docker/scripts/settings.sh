@@ -1,5 +1,7 @@
 # Functions of the start scripts.
 settings=/etc/kafka/kafka.properties
+# A link to muir.  Probes find the broker by `pgrep -f kafka`, or by the name of Kafka's main class.
+broker_program=/usr/local/lib/muir/kafka.Kafka/muir
 
 # write_settings IMAGE: writes the settings that the variables make.  They may contain passwords.
 write_settings() {
@@ -27,4 +29,19 @@ wait_for_broker() {
     ((SECONDS < 120)) && kill -0 $$ 2>/dev/null || return 1
     sleep 0.05
   done
+}
+
+# Returns whether $1 is a settings file that a replaced image contains or writes, and that is not here.
+is_missing_image_file() {
+  [[ ! -e $1 && $1 =~ ^(/etc/kafka|/opt/kafka/config|/opt/bitnami/kafka/config)(/kraft)?/(server|kafka)\.properties$ ]]
+}
+
+# Runs the scripts that are mounted for bitnami/kafka, before the first start on a volume.
+run_init_scripts() {
+  local script marker=/bitnami/kafka/.user_scripts_initialized scripts=(/docker-entrypoint-initdb.d/*.sh)
+  [[ -e ${scripts[0]} && ! -e $marker ]] || return 0
+  for script in "${scripts[@]}"; do
+    if [[ -x $script ]]; then "$script"; else bash "$script"; fi || { echo "muir: $script has failed" >&2 && return 1; }
+  done
+  touch "$marker" || true  # Without it, the next start runs them again.
 }

@@ -5,8 +5,8 @@ import os
 import pathlib
 import sys
 
-from harness.paths import ROOT
-from harness.test_cache import CACHE, made_once, step
+from harness.paths import HARNESS, ROOT
+from harness.test_cache import CACHE, kafka_jars, made_once, step
 
 RELEASE = "bookworm"
 BASE = "debian:12-slim"  # What the Dockerfile begins with.
@@ -15,6 +15,7 @@ deb http://deb.debian.org/debian {RELEASE}-updates main
 deb http://deb.debian.org/debian-security {RELEASE}-security main
 """
 NAME = "muir"
+TOOLS_NAME = "muir-tools"
 BUILD_SECONDS_MAX = 3600
 
 
@@ -34,11 +35,12 @@ def make_base() -> None:
 
 
 def build(program: str, name: str = NAME, tree: pathlib.Path = ROOT, target: str = "") -> None:
-    """`program` is `compiled`, in the image, or `given`: build/muir of `tree`.  Uses the compiler cache of this machine."""
+    """`program` is `compiled`, in the image, or `given`: build/muir of `tree`.  Uses the caches of this machine."""
     cache = step("ccache", "--get-config", "cache_dir").strip()
     docker = ROOT / "docker"
+    jars = ["--volume", f"{kafka_jars(HARNESS / 'java').parent}:/root/.cache/muir-tests"] if target == "tools" else []
     buildah("build", "--format", "docker", "--isolation", "chroot", "--pull-never", "--layers", f"--target={target}",
-            "--volume", f"{cache}:/root/.cache/ccache", "--build-arg", f"PROGRAM={program}", "--file", docker / "Dockerfile",
+            "--volume", f"{cache}:/root/.cache/ccache", *jars, "--build-arg", f"PROGRAM={program}", "--file", docker / "Dockerfile",
             "--ignorefile", docker / "Dockerfile.dockerignore", "--tag", name, tree, seconds=BUILD_SECONDS_MAX)
 
 
@@ -73,4 +75,5 @@ if __name__ == "__main__":
     if os.getuid() != 0:
         sys.exit("image.py: only root can build an image with buildah's chroot isolation")
     make_base()
-    build(sys.argv[1] if len(sys.argv) > 1 else "compiled")
+    for image_name, stage in ((NAME, ""), (TOOLS_NAME, "tools")):
+        build(sys.argv[1] if len(sys.argv) > 1 else "compiled", image_name, target=stage)

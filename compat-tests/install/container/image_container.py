@@ -52,8 +52,18 @@ class ImageContainer(Container):
         return subprocess.run([*self.enter, *self.image.health], env=self.variables, capture_output=True, timeout=SECONDS_MAX,
                               check=False).returncode == 0
 
+    def first_process(self) -> int:
+        assert self.process is not None
+        return int(pathlib.Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text().split()[0])
+
+    def execute(self, script: str) -> subprocess.CompletedProcess[str]:
+        """Runs a script among the processes of the started container, as `docker exec` does."""
+        user, group = self.image.user.split(":")
+        enter = ["nsenter", f"--target={self.first_process()}", "--mount", "--pid", "--root", "--wd", "-S", user, "-G", group]
+        return subprocess.run([*enter, "/bin/bash", "-e"], input=f"{{\n{script}\n}} </dev/null", env=self.variables, capture_output=True,
+                              text=True, timeout=2 * SECONDS_MAX, check=False)
+
     def stop(self) -> int:
         assert self.process is not None
-        first = pathlib.Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text().split()[0]
-        os.kill(int(first), signal.SIGTERM)
+        os.kill(self.first_process(), signal.SIGTERM)
         return self.process.wait(timeout=SECONDS_MAX)

@@ -12,9 +12,9 @@ import unittest
 from harness import private_machine
 from harness.container import keep_data_over_a_restart
 from harness.paths import ROOT
-from install.container import mounted_secrets
+from install.container import commands_test, mounted_secrets
 from install.container.families import FAMILIES, Place
-from install.container.image import Image
+from install.container.image import TOOLS_NAME, Image
 from install.container.image_container import DATA, ImageContainer
 
 SECRETS = "/etc/kafka/secrets"
@@ -74,6 +74,31 @@ class ImageTest(unittest.TestCase):
                     client = [] if protocol == "PLAINTEXT" else ["--command-config", f"{SECRETS}/client.properties"]
                     container = self.container(volumes, variables)
                     keep_data_over_a_restart(self, container, container, client)
+
+
+class KafkaScripts(commands_test.KafkaScripts):
+    new_image = Image
+
+
+class OtherCommands(commands_test.OtherCommands):
+    new_image = Image
+
+
+class StartCommands(commands_test.StartCommands):
+    new_image = Image
+
+
+class RealTools(commands_test.KafkaScripts):
+    """Apache Kafka's own tools have the output and the exit codes that the translations are tested for."""
+
+    @classmethod
+    def new_image(cls) -> Image:  # type: ignore[override]
+        return Image(TOOLS_NAME)
+
+    def test_has_what_the_translations_leave_out(self) -> None:
+        self.prints(f"kafka-features.sh {commands_test.BROKER} describe", r"(?s).*metadata\.version.*")
+        self.prints("kafka-run-class org.apache.kafka.tools.TopicCommand --version", r"\d+\.\d+\.\d+\n")
+        self.prints("keytool -help", "")
 
 
 if __name__ == "__main__":

@@ -132,6 +132,11 @@ class Mounts(unittest.TestCase):
         self.assert_stops({self.file_with_sasl(): path for path in (APACHE_FILE, BITNAMI_FILE)}, {}, APACHE_FILE, BITNAMI_FILE)
         self.assert_stops({}, node(protocol="SSL") | {"KAFKA_TLS_CLIENT_AUTH": "required"}, "KAFKA_TLS_CLIENT_AUTH")
 
+    def test_client_certificates_that_a_stray_variable_required_are_not_lost(self) -> None:
+        variables = node(protocol="SSL") | STRAY | {"KAFKA_SSL_KEYSTORE_LOCATION": "/etc/kafka/secrets/store.jks"}
+        self.assert_stops({}, variables, "ssl.client.auth=required", "ALLOW_PLAINTEXT_LISTENER", "KAFKA_SSL_CLIENT_AUTH")
+        self.assertIn("ssl.client.auth=none", self.settings({}, variables | {"KAFKA_SSL_CLIENT_AUTH": "none"}))
+
     def test_the_jaas_file_of_bitnami_is_not_ignored(self) -> None:
         volumes, variables = {self.volume("kafka_jaas.conf"): "/bitnami/kafka/config"}, node("KAFKA_CFG_", "SASL_PLAINTEXT")
         option = "-Djava.security.auth.login.config=/bitnami/kafka/config/kafka_jaas.conf"

@@ -10,7 +10,9 @@ from harness.broker_process import muir_program
 from harness.paths import ROOT
 from harness.test_cache import step
 
-SHARED = ("usr/bin", "usr/lib", "usr/lib64", "etc/alternatives")
+# The image adds programs to /usr/bin, so that folder has a link for each program of this machine.
+PROGRAMS = "usr/machine-bin"
+SHARED = {PROGRAMS: "/usr/bin", **{name: f"/{name}" for name in ("usr/lib", "usr/lib64", "etc/alternatives")}}
 DOCKERFILE = (ROOT / "docker/Dockerfile").read_text().replace("\\\n", "")
 
 
@@ -32,15 +34,18 @@ class LocalImage:
 
     def new_root(self) -> pathlib.Path:
         root = pathlib.Path(tempfile.mkdtemp(dir="/run"))
-        step("install", "--directory", ".", *SHARED, "usr/sbin", "usr/local/bin", "proc", "dev", cwd=root)
+        step("install", "--directory", ".", *SHARED, "usr/bin", "usr/sbin", "usr/local/bin", "proc", "dev", cwd=root)
         step("install", "--directory", "--mode=1777", root / "tmp")
         for name in ("bin", "lib", "lib64"):
             (root / name).symlink_to(f"usr/{name}")
         (root / "dev/fd").symlink_to("/proc/self/fd")
         (root / "usr/local/bin/muir").touch()
-        for target, source in {**{name: f"/{name}" for name in SHARED}, "usr/local/bin/muir": muir_program()}.items():
+        for target, source in {**SHARED, "usr/local/bin/muir": muir_program()}.items():
             if pathlib.Path(source).exists():
                 step("mount", "--bind", "--read-only", source, root / target)
+        for program in (root / PROGRAMS).iterdir():
+            if not program.name.startswith(("kafka-", "connect-")):
+                (root / "usr/bin" / program.name).symlink_to(f"/{PROGRAMS}/{program.name}")
         *sources, scripts = last_in_dockerfile(r"^COPY (docker/scripts .*)").split()
         for source in sources:
             shutil.copytree(ROOT / source, f"{root}{scripts}", dirs_exist_ok=True)

@@ -1,0 +1,4 @@
+# The places of bitnami/kafka.  They are not exported, because the broker would take them for settings.
+: "${KAFKA_HOME:=/opt/bitnami/kafka}" "${KAFKA_BASE_DIR:=/opt/bitnami/kafka}" "${KAFKA_VOLUME_DIR:=/bitnami/kafka}"
+: "${KAFKA_DATA_DIR:=$KAFKA_VOLUME_DIR/data}" "${KAFKA_CONF_DIR:=$KAFKA_BASE_DIR/config}"
+: "${KAFKA_CONF_FILE:=$KAFKA_CONF_DIR/server.properties}"
