@@ -86,7 +86,7 @@ class ChartTest(ClusterCase):
             self.deploy(changed | {"nodes": 4})
             self.assertLess(three, pod_ids())
         self.expect_clean_pods(4)
-        self.assertIn("1209600000", muir("config", "describe", "--broker", "0"))
+        self.assertIn("1209600000", muir("config", "describe", "--broker", "0", "--all"))
         topic = metadata("-b", "muir:9092", "-t", "numbers")["topics"][0]
         self.assertEqual({len(partition["replicas"]) for partition in topic["partitions"]}, {3})
         records = sorted(muir("consume", "-t", "numbers", "-e").split())

@@ -39,23 +39,24 @@ password_of() {
 }
 
 add_users() {
-  local login users='' file password listener
+  local login users='' file password listener listeners=(controller)
   password=$(password_of "$NODE_USER")
   login="org.apache.kafka.common.security.plain.PlainLoginModule required username=\"$NODE_USER\" password=\"$password\""
   for file in /etc/muir/users/*; do
     password=$(password_of "${file##*/}")
     users+=" user_${file##*/}=\"$password\""
   done
-  for listener in client controller ${EXTERNAL_HOST:+external}; do
+  [[ $IS_BROKER != true ]] || listeners+=(client ${EXTERNAL_HOST:+external})
+  for listener in "${listeners[@]}"; do
     printf '%s\n' "listener.name.$listener.plain.sasl.jaas.config=$login$users;" >>server.properties
   done
   printf '%s\n' "sasl.jaas.config=$login;" >>client.properties
 }
 
-# The node reads a key store again when it changes, but needs the key and the certificates in one file.
+# The node reads a key store again when it changes, but needs the key as PKCS#8, in one file with the certificates.
 write_key_store() {
   # ..data is one version of the Secret, also while Kubernetes replaces it.
-  (cd -P /etc/muir/tls/..data && cat tls.key && echo && cat tls.crt) >key-store.new || return
+  (cd -P /etc/muir/tls/..data && openssl pkey -in tls.key -passin pass: && cat tls.crt) >key-store.new || return
   cmp --silent key-store.new key-store.pem || mv key-store.new key-store.pem
 }
 
