@@ -22,6 +22,7 @@ START_SECONDS_MAX = float(os.environ.get("BROKER_START_SECONDS", "90"))
 STOP_SECONDS_MAX = float(os.environ.get("BROKER_STOP_SECONDS", "60"))
 PR_SET_PDEATHSIG = 1
 JAVA_AFTER_SIGTERM = 128 + signal.SIGTERM
+WITHOUT_DYNAMIC_QUORUM = ("kafka-3.6", "kafka-3.7", "kafka-3.8")
 NO_CLOUD = dict(line.split("=") for line in (HARNESS / "no-cloud.env").read_text().splitlines() if not line.startswith("#"))
 
 SETTINGS = """\
@@ -166,9 +167,12 @@ class Broker:
         port, controller_port, *ports = free_ports(2 + len(listeners))
         self.addresses = {name: f"{self.LISTENER_HOST}:{one}" for name, one in zip(listeners, ports, strict=True)}
         text = SETTINGS.format(node_id=self.node_id, port=port, controller_port=controller_port, data=self.data)
+        quorum = ["--standalone"]
+        if self.kind in WITHOUT_DYNAMIC_QUORUM:
+            quorum, text = [], text.replace("bootstrap.servers=", f"voters={self.node_id}@")
         self.file.write_text(text)
         try:
-            self.format_for(new_cluster_id(), ["--standalone", *self.format_options])
+            self.format_for(new_cluster_id(), [*quorum, *self.format_options])
         except RuntimeError:
             self.file.unlink()
             raise

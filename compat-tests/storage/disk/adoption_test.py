@@ -26,6 +26,7 @@ RELEASES = HARNESS / "releases"
 SETTINGS = {"group.initial.rebalance.delay.ms": "0", "offsets.topic.num.partitions": "5",
             "transaction.state.log.num.partitions": "2", "metadata.log.max.record.bytes.between.snapshots": "5000"}
 GROUP = "readers"
+WITHOUT_GROUP_TYPES = ("kafka-3.6", "kafka-3.7")  # Their groups are classic, but ListGroups does not say so.
 
 
 class Directory:
@@ -39,10 +40,12 @@ class Directory:
     def broker(self, kind):
         return Broker(self.folder / "broker", kind, SETTINGS)
 
-    def dump(self, address):
+    def dump(self, address, kind):
         self.dumps += 1
         file = self.folder / f"{self.dumps}.dump"
         self.remote.ask("dump", address, file)
+        if kind in WITHOUT_GROUP_TYPES:
+            file.write_bytes(file.read_bytes().replace(f"group {GROUP} Optional.empty".encode(), f"group {GROUP} Optional[Classic]".encode()))
         return file
 
     def write_first(self, address):
@@ -79,7 +82,7 @@ def start(directory, kind, before, what):
     broker = directory.broker(kind)
     try:
         address = broker.start()
-        lines = compare(before, directory.dump(address), what)
+        lines = compare(before, directory.dump(address, kind), what)
     except BaseException:
         print(f"-- the end of {kind}'s log\n{broker.log_tail()}")
         broker.kill()
@@ -91,11 +94,13 @@ def start(directory, kind, before, what):
 def adopt(remote, folder, release):
     directory = Directory(remote, folder)
     old, ours = "kafka" if release == KAFKA_RELEASE else f"kafka-{release}", default_kind()
+    # The time indexes that 3.6.2 writes point into batches, and today's kafka-dump-log rejects them without any takeover.
+    checks = [] if release == "3.6" else ["indexes"]
     broker = directory.broker(old)
     address = broker.start()
     try:
         directory.write_first(address)
-        written = directory.dump(address)
+        written = directory.dump(address, old)
         shutil.copytree(broker.data, folder / "killed")  # What kill -9 at this moment would leave: nobody writes.
         broker.stop()
     except BaseException:
@@ -104,9 +109,9 @@ def adopt(remote, folder, release):
 
     broker, address = start(directory, ours, written, f"{ours} on what a stopped {old} left")
     directory.write_more(address, "taken-over")
-    served = directory.dump(address)
+    served = directory.dump(address, ours)
     broker.stop()
-    remote.ask("files", broker.data, "indexes")
+    remote.ask("files", broker.data, *checks)
     broker, address = start(directory, old, served, f"{old} on what {ours} left")
     broker.stop()
 
@@ -115,7 +120,7 @@ def adopt(remote, folder, release):
     broker, address = start(directory, ours, written, f"{ours} on what a killed {old} left")
     remote.ask("write", address, "codec-none", 2, 60, 12)
     broker.stop()
-    remote.ask("files", broker.data, "indexes")
+    remote.ask("files", broker.data, *checks)
 
 
 def main(releases):
