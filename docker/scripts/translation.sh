@@ -15,8 +15,10 @@ fail() {
   exit 1
 }
 
+alternative='`muir help`'  # A script may name the commands that do its work.
 unsupported() {
-  fail "$* is not supported in this image. The image built with \`--target tools\` has Apache Kafka's own tools."
+  fail "$* is not supported in this image. See $alternative, or use the image built with \`--target tools\`," \
+    "which has Apache Kafka's own tools."
 }
 
 has() { [[ -v option[$1] ]]; }
@@ -52,12 +54,11 @@ describe_script() {
   exit 0
 }
 
-# parse 'FLAG NAME=...' ARGUMENT...: fills `option`, `given` and `words`.  `aliases` has other names of options.  With
-# `has_abbreviations`, a unique beginning stands for an option.
+# parse 'FLAG NAME=...' ARGUMENT...: fills `option`, `given` and `words`.  `aliases` has other names of options.
 declare -A aliases
-has_abbreviations=false has_words=false
+has_words=false
 parse() {
-  local known name value matches
+  local known name value
   read -rd '' -a known <<<"$1 bootstrap-server= command-config= help version" || true
   shift
   while (($# > 0)); do
@@ -66,10 +67,6 @@ parse() {
       words+=("$1") && shift && continue
     fi
     name=${1#-} && name=${name#-} && name=${name%%=*} && name=${name:-?} && name=${aliases[$name]:-$name}
-    if $has_abbreviations && [[ " ${known[*]%=} " != *" $name "* ]]; then
-      mapfile -t matches < <(compgen -W "${known[*]%=}" -- "$name")
-      ((${#matches[@]} != 1)) || name=${matches[0]}
-    fi
     if [[ " ${known[*]} " = *" $name "* && $1 != *=* ]]; then
       value=''
     elif [[ " ${known[*]} " != *" $name= "* ]]; then

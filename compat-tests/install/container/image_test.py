@@ -2,6 +2,7 @@
 """The image of docker/Dockerfile, its command run as its user in its files: first start, restart, and the variables of
 each image of Apache Kafka.  image.py builds it; both need root, and no container engine."""
 
+import functools
 import os
 import pathlib
 import re
@@ -12,7 +13,7 @@ import unittest
 from harness import private_machine
 from harness.container import keep_data_over_a_restart
 from harness.paths import ROOT
-from install.container import commands_test, mounted_secrets
+from install.container import command_cases, mounted_secrets
 from install.container.families import FAMILIES, Place
 from install.container.image import TOOLS_NAME, Image
 from install.container.image_container import DATA, ImageContainer
@@ -76,27 +77,25 @@ class ImageTest(unittest.TestCase):
                     keep_data_over_a_restart(self, container, container, client)
 
 
-class KafkaScripts(commands_test.KafkaScripts):
+class KafkaScripts(command_cases.KafkaScripts):
     new_image = Image
 
 
-class OtherCommands(commands_test.OtherCommands):
+class OtherCommands(command_cases.OtherCommands):
     new_image = Image
 
 
-class StartCommands(commands_test.StartCommands):
+class StartCommands(command_cases.StartCommands):
     new_image = Image
 
 
-class RealTools(commands_test.KafkaScripts):
+class RealTools(command_cases.KafkaScripts):
     """Apache Kafka's own tools have the output and the exit codes that the translations are tested for."""
 
-    @classmethod
-    def new_image(cls) -> Image:  # type: ignore[override]
-        return Image(TOOLS_NAME)
+    new_image = functools.partial(Image, TOOLS_NAME)
 
     def test_has_what_the_translations_leave_out(self) -> None:
-        self.prints(f"kafka-features.sh {commands_test.BROKER} describe", r"(?s).*metadata\.version.*")
+        self.prints(f"kafka-features.sh {command_cases.BROKER} describe", r"(?s).*metadata\.version.*")
         self.prints("kafka-run-class org.apache.kafka.tools.TopicCommand --version", r"\d+\.\d+\.\d+\n")
         self.prints("keytool -help", "")
 
