@@ -156,7 +156,8 @@ def updates_its_topic_over_tls(folder: pathlib.Path, kind: str) -> None:
         expect_topic(Client(broker.address), "cc.metrics", 4, 1,
                      {"cleanup.policy": "delete", "retention.ms": "7200000", "segment.ms": "900000"})
         reports_until_now(broker, "cc.metrics")
-    assert "without effect" not in broker.log.read_text()
+    warnings = {line.partition("without effect. ")[2] for line in broker.log.read_text().splitlines() if "without effect" in line}
+    assert warnings == ({f"Not used by this version: {PREFIX}reporter.linger.ms."} if kind == "muir" else set()), warnings
 
 
 def leaves_creation_to_the_broker(folder: pathlib.Path, kind: str) -> None:
