@@ -159,7 +159,7 @@ class ChartTest(ClusterCase):
 
         tls = ssl.create_default_context(cafile=authority.certificate)
         credentials = base64.b64encode(f"admin:{PASSWORDS['admin']}".encode()).decode()
-        request = urllib.request.Request("https://muir.default.svc:8080/api/v1/brokers", headers={"Authorization": f"Basic {credentials}"})
+        request = urllib.request.Request("https://muir.default.svc:8080/api/v1/cluster", headers={"Authorization": f"Basic {credentials}"})
         with urllib.request.urlopen(request, context=tls, timeout=SECONDS_MAX) as response:
             self.assertEqual([broker["rack"] for broker in json.load(response)["brokers"]], ["west"] * 3)
         self.expect_a_new_certificate_without_a_restart(authority, tls)
