@@ -1,11 +1,9 @@
 #include "storage/log/gap_search.h"
 
 #include <algorithm>
-#include <bit>
 #include <utility>
 
 #include "storage/log/log_rebuild.h"
-#include "storage/log/unprotected_fields.h"
 #include "storage/log/unsynced_gap.h"
 
 namespace muir::storage {
@@ -26,23 +24,6 @@ Result<bool> cut_abandoned_batches(Segment& segment, Offset end, const LeaderEpo
   const auto first = segment.locate(fork).run_inline();
   if (!first || !*first || (*first)->header.leader_epoch != epoch) return false;
   const auto cut = segment.end_rebuild((*first)->position).run_inline();
-  if (!cut) return cut.error();
-  return true;
-}
-
-// Returns whether it has removed a last batch whose offset differs in one bit from the end of the batch before it.
-Result<bool> cut_misplaced_last_batch(Segment& segment) {
-  if (segment.size_bytes() == 0) return false;
-  const auto file = segment.file().get();
-  if (!file) return file.error();
-  const auto last = header_before(*file, segment.size_bytes()).run_inline();
-  if (!last || !*last || (*last)->leader_epoch == kNoEpoch) return false;
-  const std::uint32_t position = segment.size_bytes() - (*last)->size_bytes;
-  const auto previous = header_before(*file, position).run_inline();
-  if (!previous) return false;
-  const Offset expected = *previous ? (*previous)->last_offset() + 1 : segment.base_offset();
-  if (!std::has_single_bit(static_cast<std::uint64_t>((*last)->base_offset.value ^ expected.value))) return false;
-  const auto cut = segment.end_rebuild(position).run_inline();
   if (!cut) return cut.error();
   return true;
 }
@@ -95,38 +76,20 @@ Result<bool> GapSearch::keep_lost_start(Offset first_epoch_start) {
   return true;
 }
 
-Result<void> GapSearch::find_gaps() {
+Result<void> GapSearch::find_gaps(Offset kept_end) {
   if (log_.config.cleanup_compact) may_be_compacted_ = true;
   if (const auto checked = check_first_snapshot(); !checked) return checked;
   for (std::size_t i = 0; i + 1 < log_.segments.size(); ++i) {
     const auto added = add_gap_after(*log_.segments[i], log_.segments[i + 1]->base_offset());
     if (!added) return added;
   }
-  if (const auto rebuilt = rebuild_segments(); !rebuilt) return rebuilt;
-  if (const auto checked = check_batches_before_gaps(); !checked) return checked;
+  if (const auto rebuilt = rebuild_segments(kept_end); !rebuilt) return rebuilt;
   for (const LogGap& gap : log_.gaps) markers_.erase(gap.end);
   for (const Offset end : markers_) {
     const auto removed = log_.disk.remove(log_.path(offset_file_name(end, kGapSuffix))).get();
     if (!removed) return removed;
   }
   return ok();
-}
-
-// No later batch confirms the offset of these batches.  An undamaged segment stays, because another replica may have
-// compacted it.
-Result<void> GapSearch::check_batches_before_gaps() {
-  if (log_.gaps.empty() || may_have_been_cleaned(log_.disk, log_.directory, false) || log_.config.cleanup_compact)
-    return ok();
-  to_rebuild_.clear();
-  first_recovered_.reset();
-  for (const LogGap& gap : log_.gaps) {
-    const std::size_t index = log_.segments.floor(gap.end + -1);
-    if (index == SegmentList::kNone || !suspected_ends_.contains(gap.end)) continue;
-    const auto is_cut = cut_misplaced_last_batch(*log_.segments[index]);
-    if (!is_cut) return is_cut.error();
-    if (*is_cut) to_rebuild_.insert(log_.segments[index]->base_offset());
-  }
-  return rebuild_segments();
 }
 
 // A damaged file is removed, so that it does not count as the state of the producers.
@@ -167,8 +130,15 @@ Result<void> GapSearch::add_gap_after(Segment& segment, Offset next_base_offset)
   return LogRebuild(log_, params_.recovery_point).add_gap({*end, next_base_offset}).run_inline();
 }
 
-Result<void> GapSearch::rebuild_segments() {
-  LogRebuild rebuild(log_, std::max(params_.recovery_point, params_.high_watermark));
+// The last batch of an undamaged segment is not in doubt, because another replica may have compacted the log.
+Result<void> GapSearch::rebuild_segments(Offset kept_end) {
+  LogRebuild rebuild(log_, kept_end);
+  if (!suspected_ends_.empty() && !log_.config.cleanup_compact &&
+      !may_have_been_cleaned(log_.disk, log_.directory, false))
+    rebuild.suspected_ends = suspected_ends_;
+  for (const LogGap& gap : log_.gaps)
+    if (rebuild.suspected_ends.contains(gap.end) && log_.segments.first()->base_offset() < gap.end)
+      to_rebuild_.insert(log_.segments[log_.segments.floor(gap.end + -1)]->base_offset());
   if (first_recovered_ && log_.segments.floor(*first_recovered_) != SegmentList::kNone) {
     const auto has_snapshot = rebuild.has_snapshot_before(log_.segments.floor(*first_recovered_)).run_inline();
     if (!has_snapshot) return has_snapshot.error();

@@ -36,16 +36,15 @@ class GapSearch {
   // not rise.  `first_epoch_start` is of the file of leader epochs.  Returns whether it did.
   Result<bool> keep_lost_start(Offset first_epoch_start);
 
-  // Fills LogState::gaps, and rebuilds the segments that need it.
-  Result<void> find_gaps();
+  // Fills LogState::gaps, and rebuilds the segments that need it.  Batches after damage stay up to `kept_end`.
+  Result<void> find_gaps(Offset kept_end);
 
   Offset checked_epochs_end{0};  // The inventory confirms the epochs below it.
 
  private:
   Result<void> add_gap_after(Segment& segment, Offset next_base_offset);
   Result<void> check_first_snapshot();
-  Result<void> rebuild_segments();
-  Result<void> check_batches_before_gaps();
+  Result<void> rebuild_segments(Offset kept_end);
 
   LogState& log_;
   const LogOpenParams& params_;

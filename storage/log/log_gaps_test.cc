@@ -208,6 +208,28 @@ TEST_F(LostFiles, ARaisedOffsetBeforeALostEndBelongsToTheGap) {
   }
 }
 
+TEST_F(LostFiles, ABatchWithADoubtfulOffsetStaysWithTheDamagedBytes) {
+  OwnedBytes bytes = testing::make_batch({.records = 2, .base_offset = 7, .leader_epoch = 0});
+  bytes.resize(bytes.size() + 20);
+  disk.put(path_of(6, kLogSuffix), bytes);
+  for (int start = 0; start < 2; ++start) {
+    open(true);
+    EXPECT_EQ(log->gaps().first(), (LogGap{Offset{6}, Offset{12}}));
+    ASSERT_EQ(disk.content(path_of(12, kDamagedSuffix)), bytes);
+    close();
+  }
+}
+
+TEST_F(LostFiles, ADamagedSegmentWithAnEarlierGapOfCompactionKeepsItsLastBatch) {
+  OwnedBytes bytes = testing::make_batch({.records = 1, .base_offset = 7, .leader_epoch = 0});
+  const OwnedBytes last = testing::make_batch({.records = 1, .base_offset = 9, .leader_epoch = 0});
+  bytes.insert(bytes.end(), last.begin(), last.end());
+  bytes.resize(bytes.size() + 20);
+  disk.put(path_of(6, kLogSuffix), bytes);
+  open(true);
+  EXPECT_EQ(log->gaps().first(), (LogGap{Offset{10}, Offset{12}}));
+}
+
 TEST_F(LostFiles, ACopyOfAFormerlyCompactedLogKeepsAllBatches) {
   open(true);
   ASSERT_TRUE(replicate(testing::make_batch({.records = 1, .base_offset = 25, .leader_epoch = 0})));

@@ -144,7 +144,7 @@ Result<void> LogLoader::find_gaps() {
       gap_search_.keep_lost_start(stored_epochs_.empty() ? Offset{0} : stored_epochs_.front().start_offset);
   if (!has_lost_start) return has_lost_start.error();
   recovery_.has_lost_start = *has_lost_start;
-  return gap_search_.find_gaps();
+  return gap_search_.find_gaps(kept_end());
 }
 
 // Every batch says its epoch.

@@ -77,7 +77,7 @@ Task<Result<Offset>> LogRebuild::around(Offset offset) {
 
 Task<Result<void>> LogRebuild::rebuild(std::size_t index) {
   const auto segment = log_.segments[index];
-  RecoveryRules rules;
+  RecoveryRules rules{.distrusts_last_gap = suspected_ends.contains(end_offset_of(index))};
   if (segment != log_.segments.active()) rules.next_base_offset = end_offset_of(index);
   LeaderEpochs epochs;
   producers_.set_end_offset(segment->base_offset());

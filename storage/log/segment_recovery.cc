@@ -96,7 +96,7 @@ class NeighbourCheck {
     BatchHeader& header = batch.header;
     const auto next = co_await read_header_at(file_, batch.end_position(), size_bytes_);
     if (!next) co_return next.error();
-    if (is_misplaced(header, *next ? (*next)->base_offset : rules_.next_base_offset)) co_return false;
+    if (is_misplaced(header, *next)) co_return false;
     const SurroundingEpochs around{epoch_, epochs_.epoch_for_offset(header.last_offset()),
                                    *next ? (*next)->leader_epoch : rules_.next_epoch};
     if (rules_.may_cut && (rules_.trusts_epochs || around.next == around.stored) &&
@@ -112,14 +112,15 @@ class NeighbourCheck {
   }
 
   // Returns whether the gap before a batch comes from a damaged base offset, and not from compaction.
-  bool is_misplaced(const BatchHeader& header, std::optional<Offset> next_base) const {
+  bool is_misplaced(const BatchHeader& header, const std::optional<BatchHeader>& next) const {
+    std::optional<Offset> next_base = next ? next->base_offset : rules_.next_base_offset;
     const std::int64_t gap = header.base_offset - end_offset_;
     const Offset end = header.last_offset() + 1;
     const auto bound = next_base ? next_base : rules_.lost_base_offset;
     if (bound && has_raised_base_offset(header, end_offset_, *bound)) return true;
     if (gap == 0 || end == next_base || !rules_.distrusts_last_gap) return false;
     if (!rules_.fills_gaps)
-      return !next_base && !has_gap_ &&
+      return !next && !has_gap_ &&
              std::has_single_bit(static_cast<std::uint64_t>(header.base_offset.value ^ end_offset_.value));
     if (next_base && end < *next_base && is_like_flipped_bit(*next_base - end))
       next_base.reset();  // It confirms nothing.
