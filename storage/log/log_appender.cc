@@ -9,6 +9,7 @@
 
 #include <boost/container/small_vector.hpp>
 
+#include "storage/disk/descriptor_reserve.h"
 #include "storage/disk/memory_file.h"
 #include "storage/log/aborted_txn.h"
 #include "storage/log/disk_blocks.h"
@@ -17,6 +18,7 @@
 #include "storage/log/log_encryption.h"
 #include "storage/log/old_message_header.h"
 #include "storage/log/record_validator.h"
+#include "storage/log/segment_recovery.h"
 #include "wire/record/legacy_batch.h"
 
 namespace muir::storage {
@@ -89,6 +91,22 @@ Task<bool> undo_failed_copy(LogState& log) {
   if (undone) undone = co_await log.segments.active()->open_for_append();
   if (!undone) log.offline = true;
   co_return undone.has_value();
+}
+
+// Returns whether recovery would take the gap before the last of these batches for a flipped bit.
+bool ends_in_doubtful_batch(const AppendBatches& batches, Offset log_end_offset) {
+  const auto& headers = batches.headers;
+  const Offset previous_end = headers.size() > 1 ? headers[headers.size() - 2].last_offset() + 1 : log_end_offset;
+  return !headers.empty() && differ_in_one_bit(headers.back().base_offset, previous_end);
+}
+
+// Stores the log end offset as the name of a producer snapshot, which replaces the others within the active segment.
+// Without it, a crash only makes the replica fetch its last batch again.
+Task<Result<void>> confirm_end(LogState& log) {
+  auto done = co_await log.snapshots.take(log.producers);
+  if (done) done = co_await log.snapshots.remove_between(log.segments.active()->base_offset(), log.log_end_offset + -1);
+  if (done || is_out_of_space(done.error()) || is_out_of_descriptors(done.error())) co_return ok();
+  co_return log.failed(done.error());
 }
 
 // A closed segment below the checkpointed recovery point is not recovered, so its records, indexes and epochs must be
@@ -260,9 +278,11 @@ Task<Result<AppendInfo>> LogAppender::append_given(ByteView records, Epoch leade
   if (!batches.headers.empty() && batches.headers.front().base_offset < state_.log_end_offset) {
     co_return Errc::unexpected_append_offset;
   }
+  const bool needs_confirmation = state_.fills_gaps && ends_in_doubtful_batch(batches, state_.log_end_offset);
   GatheredAppends gathered(1);
   taken = co_await gather(batches, gathered);
   if (taken) taken = co_await write(gathered);
+  if (taken && needs_confirmation) taken = co_await confirm_end(state_);
   if (!taken && origin == AppendOrigin::replication) {
     const bool is_undone = co_await undo_failed_copy(state_);
     if (!is_undone) co_return Errc::log_offline;

@@ -157,10 +157,26 @@ TEST_F(LostFiles, ADamagedOffsetDoesNotConfirmAnotherOne) {
 TEST_F(LostFiles, ACopiedLastBatchAfterAGapOfCompactionSurvivesACrash) {
   config.cleanup_compact = true;
   open(true);
-  ASSERT_TRUE(replicate(testing::make_batch({.records = 1, .base_offset = 26, .leader_epoch = 0})));
+  for (const int base_offset : {26, 31}) {
+    ASSERT_TRUE(replicate(testing::make_batch({.records = 1, .base_offset = base_offset, .leader_epoch = 0})));
+    for (int crash = 0; crash < 2; ++crash) {
+      log.reset();
+      open();
+      EXPECT_EQ(log->log_end_offset(), Offset{base_offset + 1});
+    }
+  }
+  ASSERT_TRUE(replicate(testing::make_batch({.records = 1, .base_offset = 33, .leader_epoch = 0})));
+  EXPECT_FALSE(disk.exists(path_of(32, kSnapshotSuffix)));
+}
+
+TEST_F(LostFiles, ASmallRaiseOfTheLastUnsyncedOffsetDoesNotPassForCompaction) {
+  config.cleanup_compact = true;
+  open(true);
+  ASSERT_TRUE(replicate(testing::make_batch({.records = 1, .base_offset = 24, .leader_epoch = 0})));
   log.reset();
+  flip(path_of(18, kLogSuffix), intact.back().size() + 7);
   open();
-  EXPECT_EQ(log->log_end_offset(), Offset{27});
+  EXPECT_EQ(log->log_end_offset(), Offset{24});
 }
 
 TEST_F(LostFiles, AFlippedBitIsFoundOnTopOfAGapOfCompaction) {

@@ -324,6 +324,7 @@ Result<RecoveryRules> LogLoader::rules_after_crash(std::size_t index) {
   if (params_.keeps_synced_records) rules.synced_end = kept_end();
   if (index + 1 == log_.segments.size()) {
     rules.lost_base_offset = gap_search_.missing_after(log_.segments[index]->base_offset());
+    if (!log_.snapshots.offsets().empty()) rules.confirmed_end = *log_.snapshots.offsets().rbegin();
     rules.distrusts_any_last_gap = params_.finds_gaps && !log_.config.cleanup_compact;
     rules.distrusts_last_gap = params_.finds_gaps || (params_.has_other_copy && !log_.config.cleanup_compact);
     return rules;

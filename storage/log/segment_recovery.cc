@@ -118,15 +118,14 @@ class NeighbourCheck {
     const Offset end = header.last_offset() + 1;
     const auto bound = next_base ? next_base : rules_.lost_base_offset;
     if (bound && has_raised_base_offset(header, end_offset_, *bound)) return true;
-    if (gap == 0 || end == next_base || !rules_.distrusts_last_gap) return false;
-    if (!rules_.fills_gaps)
-      return !next && !has_gap_ &&
-             std::has_single_bit(static_cast<std::uint64_t>(header.base_offset.value ^ end_offset_.value));
+    if (gap == 0 || end == next_base || end == rules_.confirmed_end || !rules_.distrusts_last_gap) return false;
+    const bool is_one_bit = differ_in_one_bit(header.base_offset, end_offset_);
+    if (!rules_.fills_gaps) return !next && !has_gap_ && is_one_bit;
     if (next_base && end < *next_base && is_like_flipped_bit(*next_base - end))
       next_base.reset();  // It confirms nothing.
     if (rules_.distrusts_any_last_gap && !has_gap_) return !next_base || is_like_flipped_bit(gap);
-    const bool skips_stored_end = end_offset_ < rules_.synced_end && rules_.synced_end < end;
-    return !next_base && end != rules_.synced_end && (skips_stored_end || is_like_flipped_bit(gap));
+    const bool is_unconfirmed = rules_.synced_end < end && (end_offset_ < rules_.synced_end || is_one_bit);
+    return !next_base && end != rules_.synced_end && (is_unconfirmed || is_like_flipped_bit(gap));
   }
 
   const FilePtr file_;
@@ -199,6 +198,10 @@ bool pass_over(const SyncedDamage& damage, Offset begin, Segment& segment, Produ
 }
 
 }  // namespace
+
+bool differ_in_one_bit(Offset one, Offset other) {
+  return std::has_single_bit(static_cast<std::uint64_t>(one.value ^ other.value));
+}
 
 Task<Result<std::uint32_t>> recover_segment(Segment& segment, LeaderEpochs& epochs, ProducerState& producers,
                                             RecoveryRules rules, bool* has_damage) {

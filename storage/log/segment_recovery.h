@@ -15,10 +15,14 @@ struct RecoveryRules {
   std::optional<Offset> next_base_offset;  // Both describe the start of the next segment, if they are known.
   std::optional<Epoch> next_epoch;
   std::optional<Offset> lost_base_offset;  // The base offset of the next segment, if its log file is missing.
+  std::optional<Offset> confirmed_end;     // A batch that ends at the newest producer snapshot is in place.
   Offset synced_end{0};     // Damage below it is no torn write, so the intact batches after it stay (synced_damage.h).
   bool fills_gaps = false;  // Such damage fails the recovery instead, so that the caller can make a gap of it.
   bool trusts_epochs = true;  // Otherwise the epoch of a batch is corrected only if other batches agree.
 };
+
+// Returns whether one flipped bit turns one offset into the other.
+bool differ_in_one_bit(Offset one, Offset other);
 
 // Walks every batch of a segment that may be torn: checks structure and CRC, cuts the file where the first is wrong,
 // rebuilds the indexes, and notes leader epochs that `epochs` does not know yet.  `producers` is the state of the
