@@ -75,7 +75,7 @@ class BehindNginx(unittest.TestCase):
                 status, text = self.search(location, page)
                 self.assertEqual(status, 200, text)
                 self.assertIn("book", text)
-        self.assertIn(b'"X-Requested-With"', self.proxy.exchange("GET", "/kafka/api.js")[1])
+        self.assertIn(b'"X-Requested-With"', self.proxy.exchange("GET", "/kafka/console/api.js")[1])
 
     def test_other_sites_are_refused_although_the_browser_has_the_password(self) -> None:
         self.start(has_login=True)
