@@ -24,7 +24,7 @@ packages_burrow=(burrow)
 packages_postgres=("postgresql$postgres")
 packages_bench=(iproute2)
 packages_bench_proxy=(valgrind)
-packages_image=(buildah debootstrap ccache)
+packages_image=(buildah debootstrap ccache maven python3-yaml)
 packages_kubernetes=(iproute2 iptables jq kcat zstd)
 # Node and Cargo may have come from elsewhere, and then Debian's own would be in the way.
 command -v npm >/dev/null || packages_test+=(nodejs npm)

@@ -5,10 +5,11 @@ each image of Apache Kafka.  image.py builds it; both need root, and no containe
 import functools
 import os
 import pathlib
-import re
 import shutil
 import tempfile
 import unittest
+
+import yaml
 
 from harness import private_machine
 from harness.container import keep_data_over_a_restart
@@ -22,8 +23,8 @@ SECRETS = "/etc/kafka/secrets"
 
 
 def compose_variables() -> dict[str, str]:
-    text = (ROOT / "docker/compose.yaml").read_text()
-    return dict(re.findall(r"^ {6}([A-Z_]+): (.*)$", text, re.MULTILINE))
+    variables = yaml.safe_load((ROOT / "docker/compose.yaml").read_text())["services"]["kafka"]["environment"]
+    return {name: str(value) for name, value in variables.items()}
 
 
 class ImageTest(unittest.TestCase):
