@@ -45,7 +45,7 @@ def file_version(version: str) -> str:
 class Release:
     def __init__(self, scratch: pathlib.Path) -> None:
         self.scratch = scratch
-        self.output = scratch / "release"
+        self.output = scratch / "output"
         self.output.mkdir()
         self.version = package_version()
         self.name = f"muir-{file_version(self.version)}"
