@@ -41,7 +41,7 @@ def set_secret(name: str, data: dict[str, str]) -> None:
 
 def issue_certificate(authority: Authority, name: str) -> Identity:
     names = f"subjectAltName=DNS:muir.default.svc,DNS:*.muir-nodes.default.svc,IP:{NODE_ADDRESS}"
-    identity: Identity = authority.issue(name, f"/CN={name}", "rsa", [names])
+    identity: Identity = authority.issue(name, "/CN=muir", "rsa", [names])
     key = subprocess.check_output(["openssl", "pkey", "-traditional", "-in", identity.key], text=True)  # As cert-manager writes it.
     set_secret("tls", {"tls.key": key, "tls.crt": identity.certificate.read_text(), "ca.crt": authority.pem()})
     return identity
@@ -165,14 +165,15 @@ class ChartTest(ClusterCase):
         self.expect_a_new_certificate_without_a_restart(authority, tls)
 
     def expect_a_new_certificate_without_a_restart(self, authority: Authority, tls: ssl.SSLContext) -> None:
-        def served_name() -> str:
+        def serves(name: str) -> bool:
             with socket.create_connection((NODE_ADDRESS, 30092), 60) as plain, tls.wrap_socket(plain, server_hostname=NODE_ADDRESS) as one:
-                return str((one.getpeercert() or {})["subject"])
+                pem = ssl.DER_cert_to_PEM_cert(one.getpeercert(binary_form=True) or b"")
+            return pem in (authority.folder / f"{name}.crt").read_text()
 
-        self.assertIn("second", served_name())
+        self.assertTrue(serves("second"))
         issue_certificate(authority, "third")
         kubectl("annotate", "pod/muir-0", "renewed=true")  # The kubelet then reads the Secret at once.
-        eventually("the broker has the new certificate", lambda: "third" in served_name(), SECONDS_MAX)
+        eventually("the broker has the new certificate", lambda: serves("third"), SECONDS_MAX)
         self.expect_clean_pods(6)
 
     def test_one_node_has_a_console_and_metrics(self) -> None:
