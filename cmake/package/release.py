@@ -92,8 +92,6 @@ class Release:
         package = self.add_debian_package(BUILD)
         self.add_image(native)
         self.add_chart()
-        if native_architecture() == "arm64":
-            return
         run(ROOT / "cmake/make-arm64-root")
         self.add_archive("arm64", BUILD / "arm64").write_rpm(self.output)
         # dpkg-shlibdeps knows only this machine's libraries.  Their packages have the same names on arm64.
@@ -111,9 +109,10 @@ class Release:
 
 
 def check_machine() -> None:
-    if "VERSION_CODENAME=bookworm" not in pathlib.Path("/etc/os-release").read_text(encoding="utf-8") or os.getuid() != 0:
-        raise SystemExit("A whole release is made as root on Debian 12, because the image and the Debian package have its "
-                         "libraries.  `./dev release archive` needs neither")
+    is_debian_12 = "VERSION_CODENAME=bookworm" in pathlib.Path("/etc/os-release").read_text(encoding="utf-8")
+    if not is_debian_12 or native_architecture() != "amd64" or os.getuid() != 0:
+        raise SystemExit("A whole release is made as root on Debian 12 for amd64, because the image and the Debian package have "
+                         "its libraries.  `./dev release archive` works here")
 
 
 def main(arguments: list[str]) -> None:

@@ -12,7 +12,7 @@ packages_test=(libgtest-dev libgmock-dev clang-19 libclang-rt-19-dev clang-forma
   "libboost-context$boost-dev" curl jq netcat-openbsd procps gnuplot-nox)
 packages_lint=("clang-tidy-$clang_tidy")
 packages_package=(dpkg-dev file debootstrap systemd-container)
-packages_release=(dpkg-dev file rpm)
+packages_release=(dpkg-dev file rpm zstd)
 packages_release_test=(busybox-static)
 packages_publish=(gh)
 packages_git=(git)
