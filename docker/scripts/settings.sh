@@ -39,7 +39,9 @@ is_missing_image_file() {
 # Runs the scripts that are mounted for bitnami/kafka, before the first start on a volume.
 run_init_scripts() {
   local script marker=/bitnami/kafka/.user_scripts_initialized scripts=(/docker-entrypoint-initdb.d/*.sh)
-  [[ -e ${scripts[0]} && ! -e $marker ]] || return 0
+  [[ -d /docker-entrypoint-initdb.d && ! -e $marker ]] || return 0
+  ls -L /docker-entrypoint-initdb.d/. >/dev/null || { echo "muir: user $UID cannot read the init scripts" >&2 && return 1; }
+  [[ -e ${scripts[0]} ]] || return 0
   for script in "${scripts[@]}"; do
     if [[ -x $script ]]; then "$script"; else bash "$script"; fi || { echo "muir: $script has failed" >&2 && return 1; }
   done

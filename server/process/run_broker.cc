@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "server/config/container/file_owner.h"
+#include "server/config/container/image_places.h"
 #include "server/config/protection.h"
 #include "server/kraft/quorum/credential_files.h"
 #include "server/kraft/quorum/first_format.h"
@@ -114,6 +115,7 @@ int start_and_serve(const BrokerArguments& arguments, InPlaceUpgrade& upgrade) {
   serve_until_signal(node, upgrade, signals);
   node.stop();
   if (!has_failed) return 0;
+  if (!is_in_image(process_files())) return 1;  // A disk that hangs may be the cause, and would block the advice.
   const std::string advice = advice_to_write(shown.log_dirs);
   return advice.empty() ? 1 : fail("The node has failed" + advice);
 }

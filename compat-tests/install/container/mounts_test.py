@@ -85,6 +85,29 @@ class Mounts(unittest.TestCase):
         container.stop()
         self.assertIn(CLUSTER_ID, (volume / "kafka/data/meta.properties").read_text())
 
+    def test_a_new_node_prefers_a_volume_of_the_user_to_that_of_the_engine(self) -> None:
+        for number, (engines, path, expected) in enumerate((
+                ("a" * 64, "/tmp/kraft-combined-logs", "/tmp/kraft-combined-logs"), ("a" * 64 + "/_data", "/tmp", "/tmp/kafka-logs"),
+                ("a" * 64 + "/_data", "/var/lib/kafka", "/var/lib/kafka/kafka-logs"))):
+            anonymous, named = self.folder / str(number) / engines, self.folder / str(number) / "named/_data"
+            for folder in anonymous, named / "data":
+                folder.mkdir(parents=True)
+            self.assertIn(f"log.dir={expected}\n", self.settings({named: path, anonymous: DATA}, node()))
+            self.assertIn(f"log.dir={DATA}\n", self.settings({named: path, self.volume(): DATA}, node()))
+        self.assertIn(f"log.dir={DATA}\n", self.settings({self.volume(): "/tmp", anonymous: DATA}, node()))
+
+    def test_a_broken_link_to_settings_stops_the_start(self) -> None:
+        for path, name, file in (("/mnt/shared/config", "server.properties", APACHE_FILE), ("/mnt/shared", "config", APACHE_FILE),
+                                 ("/bitnami/kafka/config", "server.properties", BITNAMI_FILE)):
+            volume = self.volume()
+            (volume / name).symlink_to("/only/on/the/host")
+            self.assert_stops({volume: path}, {}, file)
+
+    def test_init_scripts_that_cannot_be_read_stop_the_start(self) -> None:
+        container = self.container({self.volume("first.sh", owner=1001, mode=0o700): "/docker-entrypoint-initdb.d"}, node())
+        with self.assertRaisesRegex(RuntimeError, "cannot read the init scripts"):
+            container.start()
+
     def test_data_at_two_places_needs_a_choice(self) -> None:
         volumes = {self.volume("meta.properties"): path for path in (DATA, BITNAMI_DATA)}
         self.assert_stops(volumes, node(), DATA, BITNAMI_DATA, "KAFKA_LOG_DIRS")

@@ -38,8 +38,9 @@ ConfigResult<std::vector<User>> client_users(const Environment& environment) {
   if (passwords.empty()) return std::vector<User>{};
   const auto names = words(value_of(environment, kUsers, "user"));
   if (names.size() != passwords.size())
-    return invalid_config(fmt::format("{} has {} users, and {} has {} passwords: each user needs one", kUsers,
-                                      names.size(), kPasswords, passwords.size()));
+    return invalid_config(fmt::format(
+        "{} has {} users, and {} has {} passwords: each user needs one. Commas, semicolons and blanks separate them",
+        kUsers, names.size(), kPasswords, passwords.size()));
   std::vector<User> users;
   users.reserve(names.size());
   for (std::size_t i = 0; i < names.size(); ++i) users.push_back({names[i], passwords[i]});

@@ -8,14 +8,22 @@
 #include "server/config/container/file_owner.h"
 
 namespace muir::server {
+namespace {
+
+// A file behind a directory without access or a broken link was meant to exist, and must not be skipped silently.
+bool is_meant_to_exist(const std::string& file) {
+  std::error_code error;
+  if (std::filesystem::exists(file, error) || error == std::errc::permission_denied) return true;
+  std::filesystem::path path = file;
+  for (; path.has_relative_path() && !std::filesystem::exists(path, error); path = path.parent_path())
+    if (std::filesystem::is_symlink(path, error)) return true;
+  return false;
+}
+
+}  // namespace
 
 ContainerFiles process_files() {
-  return {[](const std::string& path) {
-            // A file in a directory without access may exist, and must not be skipped silently.
-            std::error_code error;
-            return std::filesystem::exists(path, error) || error == std::errc::permission_denied;
-          },
-          [](const std::string& path) -> FileText {
+  return {is_meant_to_exist, [](const std::string& path) -> FileText {
             auto text = read_named_file(path);
             if (text) return text;
             return FileError{text.error().message + advice_to_read(path)};

@@ -22,11 +22,14 @@ std::string advice_about(std::filesystem::path path, int mode) {
   if (::access(path.c_str(), S_ISDIR(status.st_mode) ? mode | X_OK : mode) == 0 || errno != EACCES) return {};
   if (status.st_uid == ::geteuid())
     return fmt::format(". The mode of {} denies access to its owner: change it with `chmod u+rwX`", path.string());
+  const std::string owners =
+      fmt::format(". {} belongs to user {}, and Muir runs as user {}", path.string(), status.st_uid, ::geteuid());
+  if (!is_in_image(process_files()))
+    return fmt::format("{}: run Muir as the owner, or run `chown -R {}` on its files", owners, ::geteuid());
   return fmt::format(
-      ". {0} belongs to user {1}, and Muir runs as user {2}: run the container as the owner (`user: \"{1}\"` in "
-      "Compose, "
-      "runAsUser in Kubernetes), or run `chown -R {2}` on the mounted files",
-      path.string(), status.st_uid, ::geteuid());
+      "{}: run the container as the owner (`user: \"{}\"` in Compose, runAsUser in Kubernetes), or run `chown -R {}` "
+      "on the mounted files",
+      owners, status.st_uid, ::geteuid());
 }
 
 }  // namespace
@@ -34,7 +37,6 @@ std::string advice_about(std::filesystem::path path, int mode) {
 std::string advice_to_read(const std::string& path) { return advice_about(path, R_OK); }
 
 std::string advice_to_write(const std::vector<std::string>& directories) {
-  if (!is_in_image(process_files())) return {};
   for (const std::string& directory : directories) {
     std::string advice = advice_about(directory, R_OK | W_OK);
     std::error_code error;

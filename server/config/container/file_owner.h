@@ -10,7 +10,7 @@ namespace muir::server {
 // Returns the advice for a file that must be readable.
 std::string advice_to_read(const std::string& path);
 
-// Returns the advice for log directories, which must be writable with all their files.  Empty outside of the image.
+// Returns the advice for log directories, which must be writable with all their files.
 std::string advice_to_write(const std::vector<std::string>& directories);
 
 }  // namespace muir::server

@@ -12,8 +12,10 @@
 namespace muir::server {
 namespace {
 
+// The image's own volume at /var/lib/kafka/data hides that part of a volume at /var/lib/kafka.
+constexpr const char* kBesideOwnVolume = "/var/lib/kafka/kafka-logs";
 constexpr const char* kLogDirectories[] = {"/var/lib/kafka/data", "/bitnami/kafka/data", "/tmp/kafka-logs",
-                                           "/tmp/kraft-combined-logs"};
+                                           "/tmp/kraft-combined-logs", kBesideOwnVolume};
 
 std::vector<std::string> existing_files(std::vector<std::string> paths, const ContainerFiles& files) {
   std::erase_if(paths, [&files](const std::string& path) { return !files.exists(path); });
@@ -38,17 +40,21 @@ enum class Backing : std::uint8_t { container, anonymous_volume, volume };
 // An engine creates such a volume for the Dockerfile's VOLUME if the user mounts nothing there.
 bool is_anonymous_volume(const std::filesystem::path& source) {
   constexpr std::size_t kIdLength = 64;
-  return source.filename() == "_data" && source.parent_path().filename().string().size() == kIdLength;
+  // Docker and Podman mount ID/_data, containerd and CRI-O mount ID.
+  return (source.filename() == "_data" ? source.parent_path() : source).filename().string().size() == kIdLength;
 }
 
-// `mounts` has the format of /proc/self/mountinfo.  A mount at /tmp is for temporary files.
+// `mounts` has the format of /proc/self/mountinfo.
 Backing backing_of(const std::string& directory, const std::string& mounts) {
   Backing backing = Backing::container;
   std::istringstream lines(mounts);
   for (std::string line; std::getline(lines, line);) {
     std::string skipped, source, target;
     std::istringstream(line) >> skipped >> skipped >> skipped >> source >> target;
-    if (target != "/tmp" && (directory + "/").starts_with(target + "/"))
+    // Other mounts at these two places may be temporary, shared, or of another user.
+    const bool needs_named_volume = target == "/tmp" || directory == kBesideOwnVolume;
+    if (needs_named_volume && (!source.ends_with("/_data") || is_anonymous_volume(source))) continue;
+    if ((directory + "/").starts_with(target + "/"))
       backing = is_anonymous_volume(source) ? Backing::anonymous_volume : Backing::volume;
   }
   return backing;
