@@ -41,6 +41,9 @@ class RenderedChart(unittest.TestCase):
             ({"external": {"type": "NodePort"}}, "needs tls.secret and users.secret"),
             (SECURE | {"external": {"type": "LoadBalancer", "host": "kafka.example.com"}}, "a name of its own"),
             ({"tls": {"secret": "tls"}, "console": {"enabled": True}}, "needs users.secret"),
+            (SECURE | {"settings": {"super.users": "User:bob"}}, "in users.admins"), ({"users": {"admins": ["bob"]}}, "needs users.secret"),
+            (SECURE | {"external": {"type": "NodePort", "firstNodePort": 32766}}, "is too high"),
+            ({"settings": {"log.flush.interval.messages": 2**63 - 1}}, "Put it in quotes"),
             ({"settings": {"log.dirs": "/tmp"}}, "The chart sets log.dirs"),
             ({"env": [{"name": "KAFKA_NODE_ID", "value": "1"}]}, "The chart sets node.id")]
         for values, reason in cases:

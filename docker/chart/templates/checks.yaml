@@ -15,6 +15,17 @@
 {{- fail "external.host must give each LoadBalancer a name of its own, as in kafka-{id}.example.com." }}
 {{- end }}
 {{- end }}
+{{- if and (eq .Values.external.type "NodePort") (gt (add .Values.external.firstNodePort $nodes) 32768) }}
+{{- fail "external.firstNodePort is too high: each broker takes a port, and 32767 is the last one." }}
+{{- end }}
+{{- if and (not .Values.users.secret) (ne (toJson .Values.users.admins) "[\"admin\"]") }}
+{{- fail "users.admins needs users.secret. Without it, every client has full access." }}
+{{- end }}
+{{- range $key, $value := .Values.settings }}
+{{- if and (kindIs "float64" $value) (or (gt $value 9e15) (lt $value -9e15)) }}
+{{- fail (printf "Helm rounds a number as large as that of %s. Put it in quotes." $key) }}
+{{- end }}
+{{- end }}
 {{- if and .Values.console.enabled .Values.tls.secret (not .Values.users.secret) }}
 {{- fail "console.enabled with tls.secret needs users.secret: the console connects as the user who logs in." }}
 {{- end }}
@@ -26,6 +37,9 @@
 {{- $reserved := list "node.id" "broker.id" "cluster.id" "process.roles" "log.dir" "log.dirs" "metadata.log.dir" "listeners"
   "advertised.listeners" "listener.security.protocol.map" "inter.broker.listener.name" "controller.listener.names"
   "controller.quorum.voters" "controller.quorum.bootstrap.servers" "muir.admin.listener" "muir.properties.encoding" }}
+{{- if and .Values.users.secret (has "super.users" $keys) }}
+{{- fail "super.users would replace the user as which the nodes log in. List the super users in users.admins." }}
+{{- end }}
 {{- range $keys }}
 {{- if has . $reserved }}
 {{- fail (printf "The chart sets %s, and another value could lose the data or the quorum. Remove it from settings and env." .) }}
