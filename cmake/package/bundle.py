@@ -22,7 +22,7 @@ package, version, source package:
 
 
 class Bundle:
-    """The files of a package, in `folder`.  server/process/launcher_contract.h has the same paths."""
+    """The files of a package, in `folder`.  launcher.cc has the same paths."""
 
     def __init__(self, build: pathlib.Path, folder: pathlib.Path, version: str) -> None:
         self.folder, self.version = folder, version
@@ -48,7 +48,7 @@ class Bundle:
         files = {name: self.root.library(name) for name in (*c_library, *LOADED_LIBRARIES, *PLUGINS)}
         files |= {file.name: file for file in self.root.needed_libraries([self.program, *files.values()])}
         for name, file in files.items():
-            copy = runtime / ("muir" if name.startswith("ld-") else name)
+            copy = runtime / "glibc" / name if name in c_library else runtime / name
             copy.parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(file, copy)
         return set(files.values())

@@ -1,4 +1,4 @@
-// bin/muir of the archive and the RPM: runs the program with the libraries and the loader beside it (ADR 134).  It is
+// bin/muir of the archive and the RPM: runs the program with the libraries beside it (ADR 134).  It is
 // linked statically.  A shell script would drop variables whose names have a dash, and unblock signals during an
 // upgrade.
 
@@ -8,6 +8,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <sys/auxv.h>
@@ -19,6 +20,14 @@ namespace {
 
 using namespace muir::server::launcher;
 
+constexpr const char* kProgram = "/lib/muir/program/muir";
+constexpr const char* kGlibc = "/lib/muir/runtime/glibc";
+#ifdef __aarch64__
+constexpr const char* kSystemLoader = "/lib/ld-linux-aarch64.so.1";
+#else
+constexpr const char* kSystemLoader = "/lib64/ld-linux-x86-64.so.2";
+#endif
+
 [[noreturn]] void fail(const std::string& message) {
   std::fprintf(stderr, "muir: %s\n", message.c_str());
   std::exit(1);
@@ -28,6 +37,20 @@ std::string resolved(const std::string& path) {
   std::string result(PATH_MAX, '\0');
   if (::realpath(path.c_str(), result.data()) == nullptr) fail("failed to find " + path + ": " + std::strerror(errno));
   return result.c_str();
+}
+
+// The modules of such a system's name service do not load with the archive's glibc.  The loader has its version as
+// text.
+bool system_has_newer_glibc() {
+  constexpr std::size_t kLoaderBytesMax = 1 << 20;
+  constexpr std::string_view kBeforeMinor = " release version 2.";
+  std::FILE* const file = std::fopen(kSystemLoader, "rb");
+  if (file == nullptr) return false;
+  std::string text(kLoaderBytesMax, '\0');
+  text.resize(std::fread(text.data(), 1, text.size(), file));
+  std::fclose(file);
+  const std::size_t at = text.find(kBeforeMinor);
+  return at != std::string::npos && std::strtol(&text[at + kBeforeMinor.size()], nullptr, 10) > __GLIBC_MINOR__;
 }
 
 }  // namespace
@@ -43,6 +66,11 @@ int main(int argc, char** argv) {
 
   std::string option = "--library-path";
   std::string libraries = prefix + kLibraries;
+  std::string loader = kSystemLoader;
+  if (!system_has_newer_glibc()) {
+    libraries += ":" + prefix + kGlibc;
+    loader = prefix + kGlibc + std::strrchr(kSystemLoader, '/');
+  }
   std::string program = prefix + kProgram;
   if (::access(program.c_str(), F_OK) != 0) {
     fail("failed to find " + program + ": " + std::strerror(errno) + ". " + file +
@@ -53,7 +81,6 @@ int main(int argc, char** argv) {
   arguments.push_back(nullptr);
   ::setenv(kStartedVariable, started.c_str(), 1);
   ::setenv(kPrefixVariable, prefix.c_str(), 1);
-  const std::string loader = prefix + kLoader;
   ::execv(loader.c_str(), arguments.data());
   fail("failed to execute " + loader + ": " + std::strerror(errno));
 }

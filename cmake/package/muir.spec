@@ -20,7 +20,6 @@ files and data directories. It runs as the service muir.
 %install
 cp -a '%{muir_files}/.' '%{buildroot}'
 chmod -R u+w,go-w,a+rX '%{buildroot}'
-mkdir -p '%{buildroot}/var/lib/muir'
 
 %pre
 getent group muir >/dev/null || /usr/sbin/groupadd --system muir
@@ -28,6 +27,12 @@ getent passwd muir >/dev/null ||
   /usr/sbin/useradd --system --gid muir --no-create-home --home-dir /var/lib/muir --shell /sbin/nologin --comment Muir muir
 
 %post
+# The package does not own these, because its removal would delete a link to another disk.
+for folder in /var/lib/muir /var/log/muir; do
+  [ -e $folder ] || [ -L $folder ] || install -d -o muir -g muir -m 0750 $folder
+done
+# The data of an earlier installation is still there, so it needs its settings again.
+[ "$1" -gt 1 ] || [ ! -f /etc/muir/server.properties.rpmsave ] || mv /etc/muir/server.properties.rpmsave /etc/muir/server.properties
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 
 %preun
@@ -57,4 +62,3 @@ fi
 # Settings may contain passwords, and the directory private keys.
 %dir %attr(0750, root, muir) /etc/muir
 %config(noreplace) %attr(0640, root, muir) /etc/muir/server.properties
-%dir %attr(0750, muir, muir) /var/lib/muir

@@ -60,7 +60,7 @@ ELSEWHERE = [
     (INSTALL, "./dev package", "systemd_test.py", "installs the package, and checks the service under systemd"),
     (INSTALL, "tar -xzf", "archive_cases.py", AS_IT_STANDS),
     (INSTALL, "dnf install", "release_test.py", "installs the package by rpm, and runs the command of the unit"),
-    (INSTALL, "ln -s", "release_test.py", "runs it without systemd, and then the command of the unit"),
+    (INSTALL, "folder=", "release_test.py", "runs it without systemd, and then the command of the unit"),
     (INSTALL, "cmake --install", "package_test.py", "installs below /opt/muir, and runs the command of the unit"),
     (INSTALL, "adduser", "package_test.py", "runs that unit with the package's user, but without systemd"),
     (CONTAINERS, "docker compose -f docker/compose.yaml up", None, "no test has Docker; image_test.py runs the image"),

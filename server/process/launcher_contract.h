@@ -12,9 +12,7 @@ inline constexpr const char* kPrefixVariable = "MUIR_LAUNCHER_PREFIX";
 
 // Paths below that directory.
 inline constexpr const char* kLauncher = "/bin/muir";
-inline constexpr const char* kProgram = "/lib/muir/program/muir";
 inline constexpr const char* kLibraries = "/lib/muir/runtime";
-inline constexpr const char* kLoader = "/lib/muir/runtime/muir";  // The kernel names the process after this file.
 
 // The command line of the process has these before the program's own arguments: --library-path LIBRARIES PROGRAM.
 inline constexpr int kLoaderArguments = 3;

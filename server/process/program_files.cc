@@ -7,6 +7,7 @@
 
 #include <openssl/provider.h>
 #include <sys/auxv.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include "auth/sasl/cyrus_library.h"
@@ -63,6 +64,7 @@ void adopt_launcher() {
   auto& launched = process_singleton<Launched>();
   launched = {take_variable(launcher::kStartedVariable), take_variable(launcher::kPrefixVariable)};
   if (launched.prefix.empty()) return;
+  ::prctl(PR_SET_NAME, "muir");  // The kernel has named the process after the loader.
   // These two are not set as variables, because a key source's command has to load the system's plug-ins.
   const std::string libraries = launched.prefix + launcher::kLibraries;
   if (std::getenv("SASL_PATH") == nullptr) auth::cyrus::set_plugin_directory(libraries + "/sasl2");

@@ -98,6 +98,14 @@ class WithGlibc228(OnAnotherSystem, TieredCase):
 class OnDebian13(OnAnotherSystem, TieredCase):
     make_root = staticmethod(with_debian_13)
 
+    def test_a_module_of_the_name_service_is_used(self) -> None:
+        run = ("chroot", self.system.path, "apt-get", "-q", "-y", "--no-install-recommends")
+        step(*run, "update")
+        step(*run, "install", "libnss-myhostname")
+        (self.system.path / "etc/nsswitch.conf").write_text("hosts: files myhostname\n")
+        broker = self.start_broker()
+        self.assertIn("Cluster id", step(self.muir, "cluster", "nodes", "-b", broker.address.replace("127.0.0.1", "only.its.localhost")))
+
 
 class Archive(unittest.TestCase):
     def setUp(self) -> None:
@@ -121,7 +129,7 @@ class Archive(unittest.TestCase):
             files = {line.split(maxsplit=5)[5] for line in (process / "maps").read_text().splitlines() if ".so" in line or "/muir" in line}
             self.assertEqual([file for file in files if not file.startswith(f"{self.folder / name}/")], [])
             self.assertEqual((process / "comm").read_text(), "muir\n")
-        shutil.rmtree(self.folder / "old/lib/muir/runtime")
+        (self.folder / "old/lib/muir/runtime/libre2.so.9").unlink()
         step("ln", "-sfn", "old", current)
         refused = subprocess.run([self.folder / "new/bin/muir", "upgrade", "--pid", process.name], capture_output=True,
                                  text=True, check=False)

@@ -10,7 +10,7 @@ import unittest
 
 from harness.container import keep_data_over_a_restart
 from harness.paths import ROOT
-from harness.test_cache import install_from_conda_forge, made_once, step
+from harness.test_cache import CannotPrepare, install_from_conda_forge, made_once, step
 from install.container.image import Image, buildah
 from install.container.image_container import DATA, ImageContainer
 from install.package.clean_root import CleanRoot, Service
@@ -68,16 +68,34 @@ class Files(unittest.TestCase):
             self.assertEqual(service.client("consume", "-t", "greetings", "-e").splitlines(), records)
             service.stop()
             settings.write_text(f"{settings.read_text()}# {action[0]}\n")
+        root.run("sh", "-ec", "mv /var/lib/muir /disk; ln -s /disk /var/lib/muir")
         step(*rpm, "--erase", "muir")
         self.assertFalse(root.inside("/usr/lib/muir").exists())
         self.assertTrue(settings.with_name("server.properties.rpmsave").read_text().endswith("# --install\n# --upgrade\n"))
-        self.assertTrue(root.inside("/var/lib/muir/meta.properties").exists())
+        self.assertTrue(root.inside("/disk/meta.properties").exists())
+        step(*rpm, "--install", "--nodeps", package)
+        self.assertTrue(settings.read_text().endswith("# --upgrade\n"))
+        self.assertEqual(root.run("readlink", "/var/lib/muir"), "/disk\n")
+
+    def test_a_purge_spares_the_data_of_another_installation(self) -> None:
+        root = CleanRoot(self.folder / "root")
+        step("dpkg-deb", "--control", released("*_amd64.deb"), root.inside("/control"))
+        root.run("mkdir", "-p", "/opt/muir", "/var/lib/muir/orders-0")
+        self.assertIn("kept /var/lib/muir", root.run("/control/postrm", "purge"))
+        root.run("rmdir", "/opt/muir")
+        step("unshare", "--mount", "--pid", "--fork", "chroot", root.path, "sh", "-ec", "mount -t proc proc /proc; cd /var/lib/muir; "
+             "mount -t tmpfs disk orders-0; touch orders-0/file; /control/postrm purge; test -e orders-0/file")
+        root.run("/control/postrm", "purge")
+        self.assertFalse(root.inside("/var/lib/muir").exists())
 
     def test_the_archive_becomes_a_service_as_the_manual_says(self) -> None:
         root = CleanRoot(self.folder / "root", "trixie")
         step("cp", released("*-linux-amd64.tar.gz"), root.path)
         systemctl = "systemctl() { install -d -o muir /var/lib/muir; }\n"  # As the unit's StateDirectory= does.
-        root.run("sh", "-ec", systemctl + block_of_the_manual("ln -s"))
+        root.run("ln", "-s", "/dev/null", "/etc/systemd/system/muir.service")  # As a removed Debian package leaves it.
+        for line in "# first", "# second":
+            root.run("sh", "-ec", f"{systemctl}{block_of_the_manual('folder=')}\necho '{line}' >>/etc/muir/server.properties")
+        self.assertTrue(root.inside("/etc/muir/server.properties").read_text().endswith("# first\n# second\n"))
         service = Service(root, "/etc/systemd/system/muir.service")
         service.start()
         self.addCleanup(service.process.kill)
@@ -85,6 +103,9 @@ class Files(unittest.TestCase):
         self.assertEqual(service.client("consume", "-t", "greetings", "-e"), "hello\n")
         service.stop()
         self.assertTrue(root.inside("/var/lib/muir/meta.properties").exists())
+        root.run("chown", "-R", "root", "/var/lib/muir/__cluster_metadata-0")  # As after a start as root.
+        with self.assertRaisesRegex(CannotPrepare, r"belongs to user 0, .* run `chown -R \d+` on its files"):
+            step("unshare", "--net", "chroot", "--userspec=muir:muir", root.path, *service.command)
         self.assertRegex(root.run("/usr/local/bin/muir", "--version"), "^muir ")
 
     def test_the_image_loads_serves_and_has_its_health_check(self) -> None:
