@@ -129,7 +129,7 @@ class Archive(unittest.TestCase):
             files = {line.split(maxsplit=5)[5] for line in (process / "maps").read_text().splitlines() if ".so" in line or "/muir" in line}
             self.assertEqual([file for file in files if not file.startswith(f"{self.folder / name}/")], [])
             self.assertEqual((process / "comm").read_text(), "muir\n")
-        (self.folder / "old/lib/muir/runtime/libre2.so.9").unlink()
+        (self.folder / "old/lib/muir/program/muir").unlink()
         step("ln", "-sfn", "old", current)
         refused = subprocess.run([self.folder / "new/bin/muir", "upgrade", "--pid", process.name], capture_output=True,
                                  text=True, check=False)
@@ -157,7 +157,8 @@ class Archive(unittest.TestCase):
         ports = free_ports(3)
         for node, program, port in zip(cluster.nodes, (emulated, amd64, amd64), ports, strict=True):
             node.program = program
-            node.settings = node.settings | {"listeners": f"{node.listeners},SSL://localhost:{port}", "inter.broker.listener.name": "SSL"}
+            node.settings = node.settings | {"listeners": f"{node.listeners},SSL://localhost:{port}", "inter.broker.listener.name": "SSL",
+                                             "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SSL:SSL"}
         kcat = ["kcat", "-b", f"localhost:{ports[0]}", "-X", "security.protocol=SSL", "-X", f"ssl.ca.location={authority.certificate}",
                 "-t", "mixed"]
         with cluster:
