@@ -14,6 +14,7 @@ SECONDS_MAX = 60
 PARTS = re.compile(r"^#+ (?P<heading>[^\n]+)|^ *```(?P<language>\w*)\n(?P<text>.*?)^ *```$|^\n(?P<indented> {4,}\S[^\n]*\n)",
                    re.MULTILINE | re.DOTALL)
 COMMAND_AND_OUTPUT = re.compile(r"^\$ ((?:[^\n]*\\\n)*[^\n]*)\n(.*?)(?=^\$ |\Z)", re.MULTILINE | re.DOTALL)
+NOTICE_OF_RETRY = re.compile(r"^.*; retrying\n", re.MULTILINE)  # A command prints it when the broker is slow.
 
 
 @dataclasses.dataclass(frozen=True)
@@ -97,7 +98,7 @@ class Reader:
 
         def matches() -> bool:
             runs.append(self._shell(command))
-            return bool(re.fullmatch(pattern, runs[-1].stdout.strip(), re.DOTALL))
+            return bool(re.fullmatch(pattern, NOTICE_OF_RETRY.sub("", runs[-1].stdout).strip(), re.DOTALL))
         eventually(lambda: f"$ {command}\nThe page shows:\n{shown}\nIt printed:\n{runs[0].stdout}", matches, SECONDS_MAX, pause=0.2)
         return runs[-1]
 
