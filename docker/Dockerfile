@@ -77,5 +77,6 @@ COPY docker/tools /opt/kafka/tools
 RUN bash /opt/kafka/tools/install-tools
 USER 1000:0
 
-# Without --target, the last stage is built.
+# Without --target, the last stage is built.  buildah leaves containers behind if it has no instruction.
 FROM muir
+LABEL org.opencontainers.image.title=Muir
