@@ -3,6 +3,7 @@
 
 import pathlib
 import re
+import subprocess
 import tempfile
 import unittest
 from typing import Any
@@ -74,6 +75,13 @@ class RenderedChart(unittest.TestCase):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="chart-")))
         run_helm("package", str(CHART), "--version=1.2.3", "--app-version=1.2.3", f"--destination={folder}")
         self.assertEqual(container_of(self.render(None, str(folder / "muir-1.2.3.tgz"))["StatefulSet/muir"])["image"], "muir:1.2.3")
+
+    def test_a_pod_stops_without_waiting_only_if_its_service_does_not_exist(self) -> None:
+        script = (CHART / "scripts/stop.sh").read_text().replace("/proc/1/fd/1", "&1")
+        for known_names, waits in ("*", True), ("none", True), ("kubernetes.default.svc", False):
+            commands = f"BOOTSTRAP_SERVER=muir.default.svc:9092; muir() {{ [[ $1 = health ]]; }}; getent() {{ [[ $2 = {known_names} ]]; }}"
+            output = subprocess.check_output(["bash", "-c", f"{commands}\n{script}", "stop.sh", "2"], text=True)
+            self.assertEqual("stopWaitSeconds has passed" in output, waits, known_names)
 
     def test_the_values_of_the_manual_are_accepted(self) -> None:
         (text,) = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/start/kubernetes.md").read_text(encoding="utf-8"), re.DOTALL)
