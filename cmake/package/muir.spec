@@ -25,6 +25,9 @@ chmod -R u+w,go-w,a+rX '%{buildroot}'
 getent group muir >/dev/null || /usr/sbin/groupadd --system muir
 getent passwd muir >/dev/null ||
   /usr/sbin/useradd --system --gid muir --no-create-home --home-dir /var/lib/muir --shell /sbin/nologin --comment Muir muir
+# Settings that were written after a removal stay in force, so the next script must not find the saved ones.
+settings=/etc/muir/server.properties
+[ ! -e $settings ] || [ ! -f $settings.rpmsave ] || mv $settings.rpmsave $settings.rpmorig
 
 %post
 # The package does not own these, because its removal would delete a link to another disk.

@@ -76,6 +76,10 @@ class Files(unittest.TestCase):
         step(*rpm, "--install", "--nodeps", package)
         self.assertTrue(settings.read_text().endswith("# --upgrade\n"))
         self.assertEqual(root.run("readlink", "/var/lib/muir"), "/disk\n")
+        step(*rpm, "--erase", "muir")
+        settings.write_text("# written since\n")
+        step(*rpm, "--install", "--nodeps", package)
+        self.assertEqual(settings.read_text(), "# written since\n")
 
     def test_a_purge_spares_the_data_of_another_installation(self) -> None:
         root = CleanRoot(self.folder / "root")
