@@ -20,7 +20,7 @@ class StatusServer {
   struct Sources {
     std::function<int()> broker_state;
     HttpHandler scrape;
-    std::function<ConfigMap()> settings;  // Those in force, with the dynamic ones.
+    std::function<ConfigMap()> settings;  // Returns the current settings, with the dynamic ones.
   };
 
   StatusServer(StatusPort port, Sources sources, const Clock& clock);
