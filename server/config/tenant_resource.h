@@ -13,6 +13,12 @@ inline constexpr std::int8_t kTenantResourceType = 84;
 // These names describe the problem of each tenant that has one, and the tenants without any rule or limit.
 inline constexpr std::string_view kTenantsWithProblems = "@problems";
 inline constexpr std::string_view kUnlimitedTenants = "@unlimited";
+// This one describes the number of ACLs of each tenant that has neither `super.users` nor `acls.enable`.
+inline constexpr std::string_view kOpenTenants = "@open";
+
+// This name, followed by `FROM/TO/TENANT`, describes the usage in a period.  The times are milliseconds since 1970, and
+// an empty TENANT selects all.  The keys of the result are `from`, `to`, `is_final` and `TENANT/CLUSTER_ID`.
+inline constexpr std::string_view kUsageInPeriod = "@usage/";
 
 // Keys that begin with @ are no settings.  A broker that does not know one of them rejects the whole request.
 // The first one creates the tenant.  The second creates it or replaces its settings.  Otherwise it has to exist.
@@ -29,5 +35,7 @@ inline constexpr std::uint32_t kTenantRequestTag = 10'084;
 
 // With these keys, in this order, a broker delegates the rest of its connection to a user of the tenant.
 inline constexpr std::array<std::string_view, 4> kDelegationKeys = {"@user", "@host", "@listener", "@cluster.id"};
+// This tagged field of the resource has the password_id() that the user has proved.
+inline constexpr std::uint32_t kDelegatedPasswordTag = 10'085;
 
 }  // namespace muir::server

@@ -28,7 +28,7 @@ class Commands(WithBroker):
                 ("did you mean max.topics", "alter", "acme", "--set", "max.topic=1"),
                 ("whole number", "alter", "acme", "--set", "max.topics=ten", "--set", "weight=2"),
                 ("retention.ms", "alter", "acme", "--set", "topic.retention.ms=soon"),
-                ("has no setting", "alter", "acme", "--unset", "max.topics"),
+                ("did you mean max.topics", "alter", "acme", "--unset", "max.topic"),
                 ("KEY=VALUE", "alter", "acme", "--set", "max.topics"),
                 ("generated", "alter", "acme", "--set", "secret=0123456789abcdef"),
                 ("cannot change", "alter", "acme", "--set", "encryption=true"),
@@ -182,6 +182,7 @@ class Users(WithBroker):
         host.tenant("suspend", "acme")
         self.assertIn("This cluster is suspended", host.produce_as("admin", "first"))
         self.assertNotIn("suspended", host.produce_as("admin", "wrong"))
+        self.assertIsNone(client.call("Metadata", 12, topics=None))
         self.assertIn("This cluster is suspended", self.produced(client, "orders").error_message)
         self.assertEqual(errors_in(client.call("Fetch", 12, **belongings.fetch("orders"))), {"TOPIC_AUTHORIZATION_FAILED"})
         self.assertEqual(errors_in(client.call("DeleteTopics", 5, topic_names=["orders"])), {"TOPIC_AUTHORIZATION_FAILED"})

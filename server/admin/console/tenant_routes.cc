@@ -55,6 +55,16 @@ JsonResult describe_tenant_usage(ApiCall& call) {
   return json::object{{"name", call.name}, {"usage", tenant->at("usage")}};
 }
 
+JsonResult describe_period(ApiCall& call) {
+  ApiArguments& arguments = call.arguments;
+  const operations::UsageSelection selection{arguments.text("from"), arguments.text("to"), arguments.text("tenant")};
+  auto client = connect_to_tenants(call);
+  if (!client) return client.error();
+  auto usage = operations::usage_in_period(*client, selection);
+  if (!usage) return operation_error(usage.error());
+  return std::move(*usage);
+}
+
 void read_tenant_settings(ApiArguments& arguments, bool replaces, TenantClient::Changes& changes) {
   const json::value* const settings = arguments.find("settings");
   if (settings == nullptr && !replaces) return;
@@ -62,7 +72,7 @@ void read_tenant_settings(ApiArguments& arguments, bool replaces, TenantClient::
   for (const auto& entry : settings->get_object()) {
     const std::string key(entry.key());
     const json::value& value = entry.value();
-    if (replaces && (value.is_null() || operations::is_reported_by_broker(key))) continue;
+    if (replaces && operations::is_reported_by_broker(key)) continue;
     if (key == "state" || key.starts_with('@') || key.size() > ApiArguments::kTextBytesMax)
       arguments.reject(key, "is not a key of settings");
     else if (value.is_structured() || value.is_double())
@@ -105,7 +115,7 @@ JsonResult create_tenant(ApiCall& call) {
 JsonResult put_tenant(ApiCall& call) {
   if (call.arguments.text("name").value_or(call.name) != call.name)
     call.arguments.reject("name", "differs from the path");
-  for (const char* const computed : {"problem", "stopped_brokers", "usage"}) call.arguments.find(computed);
+  for (const char* const computed : {"problem", "stopped_brokers", "hosts", "usage"}) call.arguments.find(computed);
   TenantClient::Changes changes = read_tenant_changes(call.arguments, true);
   changes.emplace_back(kReplaceTenantKey, "");
   return change_tenant(call, call.name, changes);
@@ -137,6 +147,7 @@ constexpr ApiRoute kTenantRoutes[] = {
     {"PATCH", "tenants/*", patch_tenant},
     {"DELETE", "tenants/*", delete_tenant},
     {"GET", "tenants/*/usage", describe_tenant_usage},
+    {"GET", "usage", describe_period},
 };
 
 }  // namespace

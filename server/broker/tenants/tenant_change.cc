@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -73,20 +74,55 @@ ConfigResult<ConfigMap> changed_settings(const TenantChange& change, ConfigMap s
     const std::string& key = setting.first;
     return !change.settings.contains(key) && key != "secret" && key != "state" && key != "encryption";
   };
-  if (change.replaces_settings) std::erase_if(settings, is_left_out);
+  if (change.replaces_settings) {
+    // To keep these could leave access that the operator wants to end, and to remove them could open it.
+    std::vector<std::string> protections;
+    for (const auto& setting : settings)
+      if (is_left_out(setting) && TenantSecurity::has_key(setting.first)) protections.push_back(setting.first);
+    if (!protections.empty()) {
+      return invalid_config(
+          fmt::format("The new settings leave out {}. Repeat a security setting to keep it, or give "
+                      "it the value null to remove it",
+                      join(protections, ", ")));
+    }
+    std::erase_if(settings, is_left_out);
+  }
   for (const auto& [key, value] : change.settings) {
     if (key == "secret") return invalid_config("The secret of a broker's tenant is generated, and cannot be changed");
     if (value == kHiddenSetting && TenantSecurity::is_secret(key) && settings.contains(key)) continue;
     if (value) {
       settings.insert_or_assign(key, std::string(trim(*value)));
     } else if (settings.erase(key) == 0) {
-      return invalid_config(fmt::format("The tenant {} has no setting {}", change.name, key));
+      if (auto known = check_tenant_key(key); !known) return known.error();
     }
   }
   std::size_t bytes = 0;
   for (const auto& [key, value] : settings) bytes += key.size() + value.size();
   if (bytes <= kSettingsBytesMax) return settings;
   return invalid_config(fmt::format("The settings of a tenant may have {} bytes", kSettingsBytesMax));
+}
+
+// A tenant whose stored settings are not valid here, such as those of a later release, is still protected.
+ConfigResult<> check_acls_stay(const ConfigMap& before, const TenantSettings& after) {
+  ConfigMap keys{{"secret", after.secret}};
+  for (const std::string_view key : {"acls.enable", "super.users"})
+    if (const auto found = before.find(key); found != before.end()) keys.insert(*found);
+  const auto old = TenantSettings::parse(after.name, keys);
+  if (!after.is_open_by_default() || (old && !old->enforces_acls())) return {};
+  return invalid_config(std::string(kAclsWouldEnd));
+}
+
+// The file of a broker can be applied before the other brokers have joined.
+ConfigResult<> check_default_replicas(const TenantChange& change, const TenantTable::Entry* entry,
+                                      const TenantSettings& after, const MetadataImage& cluster) {
+  const std::optional<std::int64_t>& wanted = after.default_replication_factor;
+  const bool is_of_request = change.kind != Kind::configure || change.replaces_settings;
+  const bool is_same =
+      entry != nullptr && entry->tenant && entry->tenant->settings().default_replication_factor == wanted;
+  const std::size_t brokers = cluster.cluster.brokers().size();
+  if (!is_of_request || is_same || std::cmp_less_equal(wanted.value_or(0), brokers)) return {};
+  return invalid_value("default.replication.factor", std::to_string(*wanted),
+                       fmt::format("The cluster has {} brokers, so no topic could be created with it", brokers));
 }
 
 ConfigResult<> add_credentials(const TenantChange& change, TenantRecords& records) {
@@ -140,6 +176,8 @@ ConfigResult<TenantRecords> decide_tenant_change(const TenantChange& change, con
 
   ConfigResult<> checked;
   if (!is_deleted) checked = check_against_broker(*settings, broker);
+  if (checked && !is_deleted) checked = check_acls_stay(before, *settings);
+  if (checked && !is_deleted) checked = check_default_replicas(change, entry, *settings, cluster);
   if (checked && !is_deleted) checked = check_among_others(*settings, table);
   if (checked && !is_deleted) checked = check_changed_security(change, *settings);
   if (checked && entry == nullptr) checked = check_new(*settings, cluster, broker);
@@ -147,6 +185,8 @@ ConfigResult<TenantRecords> decide_tenant_change(const TenantChange& change, con
   TenantRecords records = entry == nullptr ? table.removal_of(change.name) : TenantRecords();
   if (checked) checked = add_credentials(change, records);
   if (!checked) return checked.error();
+  // The rest of a deletion can wait for days for a stopped broker.
+  if (is_deleted) std::erase_if(*after, [](const auto& setting) { return setting.first.starts_with("ssl.keystore."); });
   add_differences(change.name, before, *after, records);
   return records;
 }
@@ -186,6 +226,9 @@ std::string problem_of(const std::string& name, const TenantTable::Entry& entry,
   }
   if (entry.tenant->usage()->has_different_keys && has_tiered_topic(cluster, entry.tenant->prefix()))
     problems.emplace_back("no segment is uploaded, because the brokers have different encryption keys");
+  if (const auto& security = entry.tenant->settings().security; security && !entry.is_deleted())
+    if (std::string warning = security->outdated_revocations(); !warning.empty())
+      problems.push_back(std::move(warning));
   return join(problems, "; ");
 }
 
@@ -214,6 +257,7 @@ ConfigMap describe_tenant(const std::string& name, const TenantTable::Entry& ent
       {"mutations", usage.mutations},
       {"partitions", counts.partitions},
       {"produced.bytes", usage.produced_bytes},
+      {"read.bytes", usage.read_bytes},
       {"remote.bytes", usage.remote_bytes},
       {"requests", usage.requests},
       {"state.bytes", usage.state_bytes},
@@ -236,7 +280,7 @@ ConfigMap describe_tenant(const std::string& name, const TenantTable::Entry& ent
   }
   if (!entry.is_deleted()) return shown;
   const DeletionProgress progress = progress_of_deletion(entry, cluster);
-  shown["waiting.for"] = progress.waiting_for;
+  shown["waiting.for"] = progress.is_complete() ? "its last usage to be stored" : progress.waiting_for;
   if (!progress.stopped_brokers.empty())
     shown["stopped.brokers"] = fmt::format("{}", fmt::join(progress.stopped_brokers, ","));
   return shown;

@@ -160,14 +160,16 @@ class Examination {
   }
 
   void add_tenants(ClusterConnection& cluster) {
-    for (const std::string_view selection : {kTenantsWithProblems, kUnlimitedTenants}) {
+    for (const std::string_view selection : {kTenantsWithProblems, kUnlimitedTenants, kOpenTenants}) {
       const auto found = operations::find_tenants(cluster, state_.layout, selection);
       if (!found) return errors_.push_back(found.error());
-      for (const auto& [name, problem] : *found) {
+      for (const auto& [name, text] : *found) {
         subjects_.push_back({.kind = Subject::Kind::tenant,
                              .name = name,
-                             .problem = problem,
-                             .is_unlimited = selection == kUnlimitedTenants});
+                             .problem = selection == kTenantsWithProblems ? text : "",
+                             .is_unlimited = selection == kUnlimitedTenants,
+                             .is_open = selection == kOpenTenants,
+                             .has_unenforced_acls = selection == kOpenTenants && text != "0"});
       }
     }
   }

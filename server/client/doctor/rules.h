@@ -57,6 +57,8 @@ struct Subject {
   std::int64_t upload_lag_segments = 0;     // The largest of its partitions.
   std::string problem = {};
   bool is_unlimited = false;
+  bool is_open = false;  // It does not enforce ACLs, and no setting says so.
+  bool has_unenforced_acls = false;
   bool is_paused = false;
   std::int64_t lag_seconds = 0;
   std::int64_t late_records = 0;

@@ -153,6 +153,8 @@ TEST(DoctorRules, FindEachFaultOfAClient) {
 
 TEST(DoctorRules, FindEachFaultOfATenant) {
   expect_rules(Kind::tenant, {{"tenant-problem", {set(&Subject::problem, "the key is missing")}},
+                              {"unenforced-acls", {set(&Subject::has_unenforced_acls, true)}},
+                              {"open-tenant", {set(&Subject::is_open, true)}},
                               {"unlimited-tenant", {set(&Subject::is_unlimited, true)}}});
 }
 

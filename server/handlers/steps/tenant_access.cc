@@ -84,16 +84,58 @@ AccessResult list_tenant_users(AccessCall& access, const MetadataImage& image) {
   return access.respond(response);
 }
 
+// Kafka rejects a request that names a user twice.  But between two requests, the user could set a password with its
+// other credential.  Moves the second of such changes into the result.
+std::optional<wire::AlterUserScramCredentialsRequest> split_off_second(
+    wire::AlterUserScramCredentialsRequest& request) {
+  wire::AlterUserScramCredentialsRequest second;
+  const auto split = [](auto& changes, auto& rest) {
+    if (changes.size() != 2 || changes[0].name != changes[1].name) return false;
+    rest.push_back(changes.back());
+    changes.pop_back();
+    return true;
+  };
+  if (request.upsertions.empty() && split(request.deletions, second.deletions)) return second;
+  if (request.deletions.empty() && split(request.upsertions, second.upsertions)) return second;
+  return std::nullopt;
+}
+
+// The response has a result for each of two such changes.
+Task<Result<KeptTexts>> change_tenant_users(AccessCall& access, wire::AlterUserScramCredentialsRequest& request,
+                                            wire::AlterUserScramCredentialsResponse& response,
+                                            ControllerRequest surroundings) {
+  const auto second = split_off_second(request);
+  wire::AlterUserScramCredentialsResponse second_response;
+  const DecisionToMake decision(request, response);
+  if (!second) co_return co_await access.store.change_access(access.tenant, decision, surroundings);
+  const DecisionToMake next(*second, second_response);
+  auto texts = co_await access.store.change_access(access.tenant, decision, surroundings, nullptr, &next);
+  response.results.insert(response.results.end(), second_response.results.begin(), second_response.results.end());
+  for (auto& result : response.results) {
+    result.user = second->deletions.empty() ? second->upsertions.front().name : second->deletions.front().name;
+    result.error_message.reset();  // The texts of the first decision were not kept.
+  }
+  co_return texts;
+}
+
+template <class Request, class Response>
+Task<Result<KeptTexts>> store_tenant_change(AccessCall& access, Request& request, Response& response,
+                                            ControllerRequest surroundings) {
+  if constexpr (std::is_same_v<Request, wire::AlterUserScramCredentialsRequest>)
+    return change_tenant_users(access, request, response, surroundings);
+  else
+    return access.store.change_access(access.tenant, DecisionToMake(request, response), surroundings);
+}
+
 template <class Request, class Response>
 Task<AccessResult> change_tenant_access(AccessCall& access) {
   Request request;
   if (!access.read(request)) co_return AccessCall::malformed();
   Response response;
-  const DecisionToMake decision(request, response);
   ControllerRequest surroundings;
   surroundings.api_version = access.version;
   surroundings.is_forwarded = true;
-  const auto texts = co_await access.store.change_access(access.tenant, decision, surroundings);
+  const auto texts = co_await store_tenant_change(access, request, response, surroundings);
   if (texts) co_return access.respond(response);
   const ErrorCode code = to_wire(texts.error());
   if (code != ErrorCode::POLICY_VIOLATION) co_return ApiError::with_default_message(code);
@@ -112,7 +154,8 @@ Task<AccessResult> serve_access_at_home(AccessCall& access) {
         fmt::format("The tenant {} {}", access.tenant, entry == nullptr ? "does not exist" : "is being deleted"));
   }
   if (access.api == CREATE_ACLS && entry->tenant && !entry->tenant->authorizer().is_configured())
-    co_return ApiError(ErrorCode::SECURITY_DISABLED, "The tenant does not enforce ACLs. Set its super.users first");
+    co_return ApiError(ErrorCode::SECURITY_DISABLED,
+                       "The tenant does not enforce ACLs. Set its super.users or acls.enable=true");
   switch (access.api) {
     case DESCRIBE_ACLS:
       co_return list_tenant_acls(access, entry->access);

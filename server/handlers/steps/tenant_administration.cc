@@ -4,8 +4,11 @@
 #include <memory>
 #include <utility>
 
+#include "server/broker/tenants/address_watch.h"
 #include "server/broker/tenants/recommended_settings.h"
 #include "server/broker/tenants/tenant_store.h"
+#include "server/broker/tenants/usage_history.h"
+#include "server/config/config_text.h"
 #include "server/handlers/steps/tenant_access.h"
 #include "server/handlers/steps/tenant_delegation.h"
 #include "server/kraft/channel/node_services.h"
@@ -35,6 +38,9 @@ ConfigMap find_tenants(std::string_view wanted, const TenantTable& table, const 
     if (!entry.exists()) continue;
     if (wanted == kUnlimitedTenants) {
       if (!entry.is_deleted() && !has_rule_or_limit(entry.settings)) found[name] = "";
+    } else if (wanted == kOpenTenants) {
+      if (!entry.is_deleted() && entry.tenant && entry.tenant->settings().is_open_by_default())
+        found[name] = std::to_string(entry.access.acls.all().size());
     } else if (const std::string problem = problem_of(name, entry, cluster); !problem.empty()) {
       found[name] = problem.substr(0, kTenantMessageBytesMax);
     }
@@ -42,13 +48,32 @@ ConfigMap find_tenants(std::string_view wanted, const TenantTable& table, const 
   return found;
 }
 
+void add_addresses(const Services& services, const Tenant& tenant, ConfigMap& keys) {
+  const auto found = TenantAddresses::check(tenant, tenant_endpoints(services), services.clock.wall_ms());
+  keys["broker.all.hosts"] = join(found.hosts, ",");
+  for (const auto& [node_id, host] : found.hosts_of_brokers) keys[fmt::format("broker.{}.host", node_id)] = host;
+  if (!found.next_host.empty()) keys["broker.next.host"] = found.next_host;
+  if (!found.problem.empty()) keys["problem"] += (keys["problem"].empty() ? "" : "; ") + found.problem;
+  if (!found.warning.empty()) keys["warning"] = found.warning;
+}
+
+Task<Description> describe_usage(TenantStore& store, std::string_view period_text) {
+  auto period = UsagePeriod::parse(period_text);
+  if (!period) co_return Description{{ErrorCode::INVALID_CONFIG, period.error().message}, {}};
+  auto usage = co_await store.history().query(std::move(*period));
+  if (!usage) co_return Description{{usage.error().code, usage.error().message}, {}};
+  co_return Description{{}, std::move(*usage)};
+}
+
 Task<Description> describe_at_home(Services& services, std::string name) {
   TenantStore& store = services.get<TenantStore>();
   // A health check must not wait for the leader of the topic.
-  const bool is_check = name == kTenantsWithProblems || name == kUnlimitedTenants;
+  const bool is_check = name == kTenantsWithProblems || name == kUnlimitedTenants || name == kOpenTenants;
   // Without a leader of their topic, the last known tenants are better than none.
   if (store.is_loaded() && !is_check) static_cast<void>(co_await store.read_to_end());
   if (!store.is_loaded()) co_return Description{{ErrorCode::REQUEST_TIMED_OUT, "The tenants are not loaded yet"}, {}};
+  if (name.starts_with(kUsageInPeriod))
+    co_return co_await describe_usage(store, std::string_view(name).substr(kUsageInPeriod.size()));
   Description description;
   if (is_check) {
     description.keys = find_tenants(name, store.table(), *services.get<NodeServices>().publisher.published());
@@ -58,6 +83,7 @@ Task<Description> describe_at_home(Services& services, std::string name) {
         description.keys[one] = entry.settings.contains("state") ? entry.settings.at("state") : "active";
   } else if (const TenantTable::Entry* const entry = store.table().find(name)) {
     description.keys = describe_tenant(name, *entry, *services.get<NodeServices>().publisher.published());
+    if (entry->tenant && !entry->is_deleted()) add_addresses(services, *entry->tenant, description.keys);
   } else {
     description.error = {ErrorCode::RESOURCE_NOT_FOUND, fmt::format("The tenant {} does not exist", name)};
   }
@@ -106,7 +132,8 @@ std::optional<TenantDelegation> delegation_in(const TenantResource& resource) {
   const auto key_of = [](const auto& config) { return config.name; };
   if (!std::ranges::equal(resource.configs, kDelegationKeys, {}, key_of)) return std::nullopt;
   const auto value = [&resource](std::size_t index) { return resource.configs[index].value.value_or(""); };
-  return TenantDelegation{resource.resource_name, value(0), value(1), value(2), value(3)};
+  const ByteView password_id = resource.unknown_tagged_fields.find(kDelegatedPasswordTag).value_or(ByteView());
+  return TenantDelegation{resource.resource_name, value(0), value(1), value(2), value(3), as_text(password_id)};
 }
 
 std::optional<ByteView> carried_request_in(const TenantResource& resource) {

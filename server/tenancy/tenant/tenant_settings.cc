@@ -9,6 +9,7 @@
 
 #include "server/config/broker_config.h"
 #include "server/config/config_text.h"
+#include "server/config/key_table.h"
 #include "server/config/topic_policy.h"
 #include "server/tenancy/tenant/tenant_security.h"
 #include "server/tenancy/tenant/topic_rules.h"
@@ -48,10 +49,11 @@ ReadValue number(Number& out, std::int64_t min, std::int64_t max = kNoMax) {
   };
 }
 
-ReadValue boolean(bool& out) {
+template <class Boolean>
+ReadValue boolean(Boolean& out) {
   return [&out](std::string_view value) -> std::string {
     out = to_lower(value) == "true";
-    return out || to_lower(value) == "false" ? "" : "Expected value to be either true or false";
+    return out == true || to_lower(value) == "false" ? "" : "Expected value to be either true or false";
   };
 }
 
@@ -101,6 +103,7 @@ std::map<std::string_view, ReadValue> readers_for(TenantSettings& settings) {
     return std::string();
   };
   return {
+      {"acls.enable", boolean(settings.acls_enable)},
       {"advertised.host", host_pattern(settings.advertised_host)},
       {"allow.everyone.if.no.acl.found", boolean(settings.allow_everyone_if_no_acl_found)},
       {"auto.create.topics.enable", boolean(settings.auto_create_topics_enable)},
@@ -180,6 +183,17 @@ ConfigResult<TenantSettings> TenantSettings::parse(std::string_view name, const 
   if (settings.secret.size() < kSecretBytesMin)
     return invalid_config(fmt::format("The secret of a tenant needs at least {} characters", kSecretBytesMin));
   return settings;
+}
+
+ConfigResult<> check_tenant_key(const std::string& key) {
+  if (key.starts_with(kTopicDefault) && !TopicPolicy::has_key(key)) {
+    if (find_topic_key(key.substr(kTopicDefault.size())) != nullptr) return {};
+    return invalid_config(fmt::format("Unknown setting {} of a tenant: a topic has no such key", key));
+  }
+  // Each part of the settings checks a key before its value.
+  const auto parsed = TenantSettings::parse("any", {{key, ""}});
+  if (!parsed && parsed.error().message.starts_with("Unknown ")) return parsed.error();
+  return {};
 }
 
 ConfigResult<> check_tenant_name(std::string_view name) {

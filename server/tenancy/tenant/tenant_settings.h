@@ -51,6 +51,12 @@ struct TenantLimits {
   ClusterRate cluster_produce;  // Bytes per second.
   ClusterRate cluster_fetch;
 
+  bool stands_in = false;  // This broker may have the load of another one, which is stopped or was a short time ago.
+
+  // Returns what a limit for each broker allows now.
+  std::optional<std::int64_t> on_this_broker(std::optional<std::int64_t> limit) const {
+    return limit && stands_in && *limit <= INT64_MAX / 2 ? 2 * *limit : limit;
+  }
   std::optional<std::int64_t> remote_bytes_max() const { return remote_bytes ? remote_bytes : stored_bytes; }
   bool operator==(const TenantLimits&) const = default;
 };
@@ -62,6 +68,11 @@ struct TenantSettings {
 
   // Fails with a message that names the key, the value and what is allowed.
   static ConfigResult<TenantSettings> parse(std::string_view name, const ConfigMap& keys);
+
+  bool enforces_acls() const { return acls_enable.value_or(!super_users.empty()); }
+  // Returns whether every client has full access although no setting says so.  A tenant that has enforced its ACLs must
+  // not get into this state.
+  bool is_open_by_default() const { return !acls_enable && super_users.empty(); }
 
   std::string name;
   TenantState state = TenantState::active;
@@ -75,7 +86,8 @@ struct TenantSettings {
   bool shows_racks = false;
   std::shared_ptr<const TenantSecurity> security;  // Null if it has none of these keys.
 
-  std::vector<auth::Principal> super_users;  // Empty: the tenant has no authorizer.
+  std::vector<auth::Principal> super_users;
+  std::optional<bool> acls_enable;
   bool allow_everyone_if_no_acl_found = false;
 
   std::optional<std::int64_t> num_partitions;
@@ -86,6 +98,13 @@ struct TenantSettings {
 
   TenantLimits limits;
 };
+
+inline constexpr std::string_view kAclsWouldEnd =
+    "Without super.users, the ACLs of the tenant would no longer be enforced. Keep super.users, or set "
+    "acls.enable=true to enforce the ACLs without a super user, or acls.enable=false to give every client full access";
+
+// Checks that a tenant can have a setting with this key.
+ConfigResult<> check_tenant_key(const std::string& key);
 
 // Checks that a name has only lower-case letters, digits and dashes, and begins with a letter.
 ConfigResult<> check_tenant_name(std::string_view name);
