@@ -7,6 +7,7 @@
 #include "server/cli/command_line/storage_arguments.h"
 #include "server/cli/commands/admin_commands.h"
 #include "server/cli/commands/check_health.h"
+#include "server/cli/commands/core_dumps.h"
 #include "server/cli/commands/explain_acl.h"
 #include "server/cli/commands/migrate_command.h"
 #include "server/cli/commands/print_settings.h"
@@ -157,6 +158,7 @@ void add_explain(const server::Command& acl, server::ExplainArguments& arguments
 }  // namespace
 
 int main(int argc, char** argv) {
+  server::forbid_core_dumps();
   server::adopt_launcher();
   keep_some_memory();
   server::adopt_kerberos_file();

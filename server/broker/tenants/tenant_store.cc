@@ -5,7 +5,9 @@
 
 #include "auth/sasl/digest.h"
 #include "server/broker/tenants/access_decision.h"
+#include "server/broker/tenants/old_secrets.h"
 #include "server/metadata/internal_topics.h"
+#include "server/metadata/password_proof.h"
 #include "server/replica/partitions/same_payer.h"
 #include "server/replica/partitions/special_timestamp.h"
 #include "server/runtime/log.h"
@@ -13,7 +15,7 @@
 #include "server/runtime/troubles.h"
 #include "server/tenancy/tenant/state_budget.h"
 #include "wire/codec/base64.h"
-#include "wire/record/batch_builder.h"
+#include "wire/schema/alter_user_scram_credentials_request.h"
 
 namespace muir::server {
 namespace {
@@ -22,7 +24,6 @@ constexpr std::chrono::seconds kPatience{10};
 constexpr std::chrono::milliseconds kRetryPause{50};
 constexpr std::chrono::milliseconds kPollPause{2};
 constexpr std::chrono::seconds kQuietFailures{5};  // Reads fail for a moment whenever the leader changes.
-constexpr std::size_t kBatchBytes = 512 << 10;
 constexpr std::size_t kSecretBytes = 32;
 constexpr std::chrono::milliseconds kFetchWait{250};
 constexpr std::chrono::seconds kCommitTimeout{3};
@@ -35,22 +36,6 @@ constexpr TopicReplay::Settings kTenantReplay{.absence_max = std::chrono::hours{
 Task<void> show(TenantCache& cache, std::shared_ptr<const TenantSet> set) {
   cache.publish(std::move(set));
   co_return;
-}
-
-Result<std::vector<OwnedBytes>> to_batches(const TenantRecords& records, std::int64_t timestamp) {
-  std::vector<OwnedBytes> batches;
-  wire::BatchBuilder builder({});
-  for (const TenantRecord& record : records) {
-    wire::NewRecord added{.timestamp = timestamp, .key = as_bytes(record.key)};
-    if (record.value) added.value = as_bytes(*record.value);
-    if (const auto fits = builder.append(added); !fits) return fits.error();
-    if (builder.size_bytes() < kBatchBytes && &record != &records.back()) continue;
-    auto batch = builder.build();
-    if (!batch) return batch.error();
-    batches.push_back(std::move(*batch));
-    builder.restart({});
-  }
-  return batches;
 }
 
 ServingBrokers serving_brokers(const MetadataImage& cluster, const std::vector<std::string>& listeners, NodeId self) {
@@ -147,13 +132,16 @@ Task<void> TenantStore::run() {
 void TenantStore::reset() {
   table_.clear();
   published_end_ = Offset{0};
+  has_new_old_secrets_ = true;
   is_loaded_ = false;
 }
 
 CallResult<> TenantStore::apply(std::string_view key, std::optional<ByteView> value) {
   if (!changing_.empty()) enter_payer_of(key);
   if (key.starts_with(TurnRecords::kKeyPrefix)) turns_.apply(key, value.has_value(), shard_.clock().now());
-  table_.apply(key, value ? std::optional(as_text(*value)) : std::nullopt);
+  const auto text = value ? std::optional(as_text(*value)) : std::nullopt;
+  has_new_old_secrets_ = has_new_old_secrets_ || supersedes_secret(table_, key, text);
+  table_.apply(key, text);
   return {};
 }
 
@@ -165,7 +153,14 @@ void TenantStore::enter_payer_of(std::string_view key_text) const {
 }
 
 Task<void> TenantStore::publish() {
-  table_.set_brokers(serving_brokers(*dependencies_.metadata.published(), listeners_, dependencies_.config.node_id));
+  if (std::exchange(has_new_old_secrets_, false)) end_of_old_secrets_ = replay_.end();
+  const MetadataImage& cluster = *dependencies_.metadata.published();
+  ServingBrokers brokers = serving_brokers(cluster, listeners_, dependencies_.config.node_id);
+  const bool is_one_stopping = std::ranges::any_of(
+      brokers.running, [&](std::int32_t id) { return id != brokers.self && !cluster.cluster.is_active(NodeId{id}); });
+  absences_.complete(brokers, is_one_stopping, shard_.clock().now(), dependencies_.cache.hand_over_time());
+  table_.set_brokers(std::move(brokers));
+  table_.follow_rates(shard_.clock().now(), dependencies_.cache.usage_interval());
   if (const auto set = table_.take_set()) {
     TenantCache& cache = dependencies_.cache;
     for (Shard* const shard : dependencies_.replicas.shards()) {
@@ -277,14 +272,38 @@ Task<Result<ConfigResult<>>> TenantStore::change(TenantChange change) {
 }
 
 Task<Result<KeptTexts>> TenantStore::change_access(std::string tenant, DecisionToMake decision,
-                                                   ControllerRequest surroundings) {
-  const auto has_turn = co_await take_turn(tenant);
-  if (!has_turn) co_return has_turn.error();
-  const Turn turn(*this, tenant);
-  const auto caught_up = co_await catch_up();
-  if (!caught_up) co_return caught_up.error();
+                                                   ControllerRequest surroundings, const PasswordProof* author,
+                                                   const DecisionToMake* second) {
+  const bool changes_users = decision.request_if<wire::AlterUserScramCredentialsRequest>() != nullptr;
+  std::optional<Turn> turn;
+  if (!changes_users || surroundings.principal != nullptr) {  // A user cannot delay its removal by the operator.
+    const auto has_turn = co_await take_turn(tenant);
+    if (!has_turn) co_return has_turn.error();
+    turn.emplace(*this, tenant);
+  }
+  if (!changes_users) {
+    const auto caught_up = co_await catch_up();
+    if (!caught_up) co_return caught_up.error();
+    co_return co_await decide_and_write(tenant, decision, surroundings, author);
+  }
+  const SamePayer payer;
+  const Instant deadline = shard_.clock().now() + kPatience;
+  const auto local_turn = co_await operator_changes_.turn();
+  payer.enter();
+  const auto is_first = co_await take_turn_of_brokers(deadline);
+  if (!is_first) co_return is_first.error();
+  auto texts = co_await decide_and_write(tenant, decision, surroundings, author);
+  if (texts && second != nullptr) texts = co_await decide_and_write(tenant, *second, surroundings, author);
+  TenantRecords end_of_turn(1, TenantRecord{turn_key_, std::nullopt});
+  [[maybe_unused]] const auto ended = co_await write(std::move(end_of_turn));  // Otherwise it expires.
+  co_return texts;
+}
+
+Task<Result<KeptTexts>> TenantStore::decide_and_write(const std::string& tenant, DecisionToMake decision,
+                                                      ControllerRequest surroundings, const PasswordProof* author) {
   const TenantTable::Entry* entry = table_.find(tenant);
   if (entry == nullptr || entry->is_deleted()) co_return ReplicaErrc::policy_violation;
+  if (author != nullptr && !author->holds_in(entry->access.scram)) co_return ReplicaErrc::policy_violation;
   MetadataImage access = entry->access;
   access.features = dependencies_.metadata.published()->features;
   Result<AccessDecision> decided = ReplicaErrc::request_timed_out;

@@ -7,6 +7,7 @@
 
 #include "server/broker/client/internal_client.h"
 #include "server/broker/client/topic_replay.h"
+#include "server/broker/tenants/broker_absences.h"
 #include "server/broker/tenants/tenant_change.h"
 #include "server/broker/tenants/tenant_table.h"
 #include "server/broker/tenants/turn_records.h"
@@ -20,6 +21,8 @@
 namespace muir::server {
 
 class Pool;
+struct PasswordProof;
+class UsageHistory;
 
 // The tenants of a broker.  It follows the topic __muir_tenants, gives each new state to all shards, and writes changes
 // to the topic (ADR 110).  Every broker may write: a change first catches up with the topic.  For changes of the
@@ -50,8 +53,16 @@ class TenantStore final : private ReplayTable {
   bool is_loaded() const { return is_loaded_; }
   bool is_led_here() const { return client_.leader_of(replay_.partition()).node == dependencies_.config.node_id; }
   const TenantTable& table() const { return table_; }
+  // Returns an offset below which the topic may have secrets that later records below it have replaced or removed.
+  Offset end_of_old_secrets() const { return end_of_old_secrets_; }
   TenantNames take_active() { return table_.take_active(); }
   std::vector<TenantSet::TenantPtr> take_deleted() { return table_.take_deleted(); }
+
+  TenantTable::UsageNews take_usage_news() { return table_.take_usage_news(); }
+
+  // The history is set before the shards run, and lives as long as the store.
+  void set_history(UsageHistory& history) { history_ = &history; }
+  UsageHistory& history() const { return *history_; }
 
   // Appends records, and returns when this broker's shards have the result.  Fails with request_timed_out; the records
   // may have been appended then.
@@ -67,7 +78,10 @@ class TenantStore final : private ReplayTable {
 
   // Decides a tenant's request about its ACLs, SCRAM users or quotas as the controller would, and stores the result.
   // Returns the texts that the response views.  Fails as write(), or with policy_violation beyond the limits above.
-  Task<Result<KeptTexts>> change_access(std::string tenant, DecisionToMake decision, ControllerRequest surroundings);
+  // It fails so too if `author` has lost its password.  The brokers take turns for changes of users, so none comes
+  // between that check, the change, and `second`, whose texts are then returned.  Both may be null.
+  Task<Result<KeptTexts>> change_access(std::string tenant, DecisionToMake decision, ControllerRequest surroundings,
+                                        const PasswordProof* author = nullptr, const DecisionToMake* second = nullptr);
 
  private:
   class Turn;
@@ -78,6 +92,8 @@ class TenantStore final : private ReplayTable {
   Task<void> publish();
   Task<Result<>> take_turn(const std::string& tenant);
   Task<Result<>> take_turn_of_brokers(Instant deadline);
+  Task<Result<KeptTexts>> decide_and_write(const std::string& tenant, DecisionToMake decision,
+                                           ControllerRequest surroundings, const PasswordProof* author);
   Task<Result<>> await_published(Offset end, Instant deadline);
   Task<Result<>> append(OwnedBytes batch, Instant deadline);
   Task<bool> pause_before(Instant deadline);
@@ -87,12 +103,16 @@ class TenantStore final : private ReplayTable {
   Shard& shard_;
   InternalClient client_;
   TopicReplay replay_;
+  BrokerAbsences absences_;
   TenantTable table_;
+  UsageHistory* history_ = nullptr;
   TurnRecords turns_;
   const std::string turn_key_;
   storage::AppendQueue operator_changes_;
   Periodic pauses_{shard_};
   Offset published_end_{0};  // The shards have all records below it.
+  Offset end_of_old_secrets_{0};
+  bool has_new_old_secrets_ = true;  // The leader's log may lack secrets that the replica of this broker still has.
   bool is_loaded_ = false;
   // The tenants for which a change is in progress, and the accounts that pay for it.
   std::map<std::string, CpuAccountPtr, std::less<>> changing_;

@@ -8,15 +8,18 @@
 #include "server/broker/tenants/tenant_removal.h"
 #include "server/broker/tenants/tenant_store.h"
 #include "server/broker/tenants/upload_admission.h"
+#include "server/broker/tenants/usage_history.h"
 #include "server/kraft/channel/controller_channel.h"
 #include "server/kraft/channel/node_services.h"
 #include "server/kraft/channel/system_topic_creation.h"
 #include "server/metadata/internal_topics.h"
 #include "server/replica/encryption/shared_keys.h"
+#include "server/replica/partitions/log_cleaner.h"
 #include "server/runtime/log.h"
 #include "server/runtime/pool.h"
 #include "server/tenancy/audit/audit_log.h"
 #include "server/tenancy/tenant/owned_topics.h"
+#include "server/tenancy/tenant/tenant_cache.h"
 #include "wire/base/backoff.h"
 
 namespace muir::server {
@@ -39,6 +42,12 @@ bool is_in_effect(const TenantChange& change, const TenantTable& table) {
   return entry != nullptr && !entry->is_deleted() && std::ranges::all_of(change.settings, is_set);
 }
 
+bool has_replica_of_tenants(const TopicImage& topic, NodeId node) {
+  for (const auto& [index, partition] : topic.partitions)
+    if (std::ranges::count(partition->replicas, node) > 0) return true;
+  return false;
+}
+
 }  // namespace
 
 TenantUpkeep::TenantUpkeep(Services& services, std::vector<TenantChange> configured)
@@ -53,6 +62,8 @@ const MetadataImagePtr& TenantUpkeep::image() const { return services_.get<NodeS
 
 void TenantUpkeep::start() {
   following_.spawn("follow the tenants", store_.run());
+  following_.spawn("erase old secrets", erase_old_secrets());
+  following_.spawn("take readings of usage", store_.history().run());
   working_.spawn("keep up the tenants", run());
 }
 
@@ -62,11 +73,23 @@ Task<void> TenantUpkeep::until_ready(milliseconds patience) {
     is_running = co_await pauses_.sleep(kPollInterval);
 }
 
+Task<void> TenantUpkeep::await_last_report() {
+  const Instant deadline = services_.clock.now() + kLastReportMax;
+  while (is_ready_ && working_.size() > 0 && !(has_clients_ && has_reported_at_stop_) &&
+         services_.clock.now() < deadline)
+    co_await sleep_until(services_.clock.now() + kPollInterval);
+}
+
+Task<void> TenantUpkeep::begin_stop() {
+  pauses_.stop();
+  co_await await_last_report();
+}
+
 Task<void> TenantUpkeep::stop() {
   pauses_.stop();
-  const Instant deadline = services_.clock.now() + kLastReportMax;
-  while (is_ready_ && working_.size() > 0 && services_.clock.now() < deadline)
-    co_await sleep_until(services_.clock.now() + kPollInterval);
+  has_clients_ = false;
+  co_await await_last_report();
+  store_.history().stop();
   store_.stop();
   co_await working_.close();
   co_await following_.close();
@@ -88,8 +111,42 @@ Task<void> TenantUpkeep::run() {
   is_ready_ = true;
   const auto round = [this] { return do_round(); };
   co_await pauses_.run(kRoundInterval, kRoundInterval, round);
+  co_await report_at_stop();
+  has_reported_at_stop_ = true;
+  co_await store_.history().store_before_stop();
+  while (has_clients_) co_await sleep_until(services_.clock.now() + kPollInterval);
+  co_await report_at_stop();
+}
+
+Task<void> TenantUpkeep::report_at_stop() {
   co_await sleep_until(services_.clock.now() + kCountingDelay);
   co_await report_usage();
+}
+
+// A tenant that changes passwords in a loop causes one compaction a second, and in a twentieth of the time at most.
+Task<void> TenantUpkeep::erase_old_secrets() {
+  constexpr milliseconds kPauseMin{1'000}, kPauseMax{60'000};
+  constexpr int kPauseFactor = 20;
+  LogCleaner& cleaner = services_.get<BrokerServices>().replica_manager.cleaner();
+  std::optional<std::pair<Uuid, Offset>> compacted;
+  for (bool is_running = true; is_running;) {
+    milliseconds pause = kRoundInterval;
+    const Offset end = store_.end_of_old_secrets();
+    const TopicImage* const topic = image()->topics.find(kTenantsTopic.view());
+    if (topic == nullptr || !has_replica_of_tenants(*topic, services_.config.node_id)) {
+      compacted.reset();  // A new replica can copy records that its leader has not removed yet.
+      erased_end_ = end;
+    } else if (const std::pair wanted(topic->id, end); store_.is_loaded() && compacted != wanted) {
+      const Instant began = services_.clock.now();
+      const PartitionKey key{topic->id, PartitionId{0}};
+      const bool is_done = co_await cleaner.compact_now(key, end);
+      if (is_done) compacted = wanted;
+      if (is_done) erased_end_ = end;
+      const auto took = std::chrono::duration_cast<milliseconds>(services_.clock.now() - began);
+      pause = std::clamp(kPauseFactor * took, is_done ? kPauseMin : kRoundInterval, kPauseMax);
+    }
+    is_running = co_await pauses_.sleep(pause);
+  }
 }
 
 Task<void> TenantUpkeep::create_topic() {
@@ -127,6 +184,7 @@ Task<void> TenantUpkeep::apply_configured() {
 Task<void> TenantUpkeep::do_round() {
   if (image()->topics.find(kTenantsTopic.view()) == nullptr) co_await create_topic();
   if (!store_.is_loaded()) co_return;
+  store_.history().observe();
   co_await remove_audit_files();
   TenantFindings swept;
   std::optional<std::int64_t> mark;
@@ -148,7 +206,12 @@ Task<void> TenantUpkeep::do_round() {
   const auto with_new_keys = services_.get<BrokerServices>().key_statuses->take_changed();
   active_.insert(with_new_keys.begin(), with_new_keys.end());
   const bool has_news = std::exchange(swept_, swept) != swept || !with_new_keys.empty();
-  if (has_news || services_.clock.now() >= next_report_) co_await report_usage();
+  const bool wants_measurement = services_.tenants->take_wish_for_measurement();
+  if (has_news || services_.clock.now() >= next_report_) {
+    co_await report_usage();
+  } else if (wants_measurement) {
+    co_await measure_logs();
+  }
   const bool has_work = has_deletions || !unnumbered_brokers().empty() || !finished_deletions().empty();
   rounds_undone_ = has_work ? rounds_undone_ + 1 : 0;
   if (!has_work || (!store_.is_led_here() && rounds_undone_ < kRoundsLeftToLeader)) co_return;
@@ -168,12 +231,16 @@ Task<UsageFigures> TenantUpkeep::sweep(TenantSet::TenantPtr tenant, std::int64_t
   UsageFigures left;
   // A request that the tenant has sent before its deletion could still create a topic.
   const Instant now = services_.clock.now();
-  const Instant first_sweep = first_sweeps_.try_emplace(tenant->name(), now).first->second;
-  const bool has_requests = services_.get<NodeServices>().controller.creations().has_begun_by(first_sweep, now);
+  const FirstSweep first =
+      first_sweeps_.try_emplace(tenant->name(), FirstSweep{now, store_.end_of_old_secrets()}).first->second;
+  const bool has_requests = services_.get<NodeServices>().controller.creations().has_begun_by(first.time, now);
   const bool is_swept = co_await sweep_coordinators(broker, image(), tenant->prefix());
   if (is_swept && !has_requests && mark == sweep_mark(*broker.replica_manager.newest_image())) left.swept = mark;
   left.directories_left = count_topics(*image(), tenant->prefix()).partitions;
   if (left.directories_left == 0) co_await sweep_log_dirs(broker.logs, services_.pool, tenant->prefix(), left);
+  // The directory of __muir_tenants counts while it has the private key.  It may be in an offline log directory.
+  const bool has_secrets = erased_end_ < std::min(first.end_of_old_secrets, store_.end_of_old_secrets());
+  if (has_secrets && left.offline_dirs == 0) ++left.directories_left;
   co_return left;
 }
 
@@ -234,21 +301,27 @@ TenantRecords TenantUpkeep::finished_deletions() const {
   TenantRecords records;
   for (const std::string& name : store_.table().leaving()) {
     const TenantTable::Entry& entry = store_.table().entries().at(name);
-    const bool is_finished = !entry.exists() || progress_of_deletion(entry, *image()).is_complete();
+    const bool is_finished = !entry.exists() || (progress_of_deletion(entry, *image()).is_complete() &&
+                                                 store_.history().has_stored(name, entry));
     if (is_finished) std::ranges::move(store_.table().removal_of(name), std::back_inserter(records));
   }
   return records;
 }
 
-Task<void> TenantUpkeep::report_usage() {
-  next_report_ = services_.clock.now() + usage_interval_;
+Task<void> TenantUpkeep::measure_logs() {
   if (!store_.is_loaded()) co_return;
   const auto tenants = store_.table().last_set();
   active_.merge(store_.take_active());
-  std::vector<std::shared_ptr<TenantUsage>> counters;
+  std::vector<TenantSet::TenantPtr> active;
   for (const std::string& name : active_)
-    if (const auto tenant = tenants->find(name)) counters.push_back(tenant->usage());
-  co_await log_usage_.measure(services_.get<BrokerServices>(), tenants, std::move(counters));
+    if (const auto tenant = tenants->find(name)) active.push_back(tenant);
+  const std::size_t brokers = std::max<std::size_t>(1, store_.table().brokers().running.size());
+  co_await log_usage_.measure(tenants, std::move(active), brokers);
+}
+
+Task<void> TenantUpkeep::report_usage() {
+  next_report_ = services_.clock.now() + usage_interval_;
+  co_await measure_logs();
   if (!store_.is_loaded()) co_return;
   active_.merge(store_.take_active());
   TenantRecords records = usage_.report(store_.table(), std::exchange(active_, {}), swept_, services_.clock.now());

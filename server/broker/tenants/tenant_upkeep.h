@@ -23,17 +23,27 @@ class TenantUpkeep {
   // `services` are those of a broker with tenants, and outlive this object.
   TenantUpkeep(Services& services, std::vector<TenantChange> configured);
 
-  // Also starts the store.  Called when the broker has joined the cluster.
+  // Also starts the store and its history.  Called when the broker has joined the cluster.
   void start();
 
   // Returns when the tenants are loaded and those of the file are applied, or after `patience`.
   Task<void> until_ready(std::chrono::milliseconds patience);
 
-  // Reports the usage a last time, and ends all work.
+  // Ends the rounds, and reports the usage while this broker may still lead the topic.
+  Task<void> begin_stop();
+  // Reports what the clients have used since, and ends all work.
   Task<void> stop();
 
  private:
+  struct FirstSweep {
+    Instant time;
+    Offset end_of_old_secrets;
+  };
+
   Task<void> run();
+  Task<void> erase_old_secrets();
+  Task<void> report_at_stop();
+  Task<void> await_last_report();
   Task<void> create_topic();
   Task<void> apply_configured();
   Task<void> do_round();
@@ -45,6 +55,7 @@ class TenantUpkeep {
   TenantRecords unnumbered_brokers() const;
   TenantRecords finished_deletions() const;
   std::vector<std::shared_ptr<const Tenant>> deleted_tenants() const;
+  Task<void> measure_logs();
   Task<void> report_usage();
   const MetadataImagePtr& image() const;
 
@@ -56,14 +67,17 @@ class TenantUpkeep {
   Periodic pauses_;
   TaskGroup following_;
   TaskGroup working_;
-  LogUsage log_usage_;
-  std::map<std::string, Instant> first_sweeps_;  // By deleted tenant.
-  TenantFindings swept_;                         // What this broker has left of each deleted tenant.
-  TenantNames active_;                           // The tenants for the next report.
+  LogUsage log_usage_{services_};
+  std::map<std::string, FirstSweep> first_sweeps_;  // By deleted tenant.
+  TenantFindings swept_;                            // What this broker has left of each deleted tenant.
+  TenantNames active_;                              // The tenants for the next report.
   Instant next_report_{};
+  Offset erased_end_{0};   // The files of this broker have no old secrets below this offset.
   int rounds_undone_ = 0;  // For how many rounds the leader has left work undone.
   bool is_ready_ = false;
   bool has_warned_ = false;
+  bool has_reported_at_stop_ = false;
+  bool has_clients_ = true;
 };
 
 }  // namespace muir::server

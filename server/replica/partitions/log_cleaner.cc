@@ -54,6 +54,14 @@ Task<Result<void>> replace_at_home(Partition& partition, storage::SegmentSwap sw
   co_return ok();
 }
 
+Task<Result<void>> remove_replaced_files_at_home(Partition& partition) {
+  const auto log = partition.shared_log();
+  log->flusher().remove_deleted_files_soon();
+  const auto removed = co_await log->flusher().do_chores();
+  if (!removed) co_return partition.failures().failed(*log, removed.error());
+  co_return ok();
+}
+
 // Returns whether a log that is not worth cleaning now may become so although it does not change.
 bool ripens_with_time(const storage::CleanableLog& log, Offset first_dirty) {
   const bool has_lag = log.config.min_compaction_lag_ms > 0 ||
@@ -172,11 +180,59 @@ Task<std::vector<LogCleaner::Candidate>> LogCleaner::candidates_at_home(DueParti
       due.remind(id.key);
       continue;
     }
-    const storage::PartitionName name{id.topic.name, id.key.partition};
-    candidates.push_back({id.key, LogManager::dir_of(log.directory()), name, log.compactor().cleanable(),
-                          log.truncator().take_lowest_truncation()});
+    candidates.push_back(candidate_of(*partition));
   }
   co_return candidates;
+}
+
+LogCleaner::Candidate LogCleaner::candidate_of(Partition& partition) {
+  const TopicIdPartition& id = partition.id();
+  storage::Log& log = partition.log();
+  const storage::PartitionName name{id.topic.name, id.key.partition};
+  return {id.key, LogManager::dir_of(log.directory()), name, log.compactor().cleanable(),
+          log.truncator().take_lowest_truncation()};
+}
+
+Task<Result<LogCleaner::Candidate>> LogCleaner::close_segments_at_home(Partition& partition, Offset end) {
+  const auto log = partition.shared_log();
+  if (log->last_stable_offset() < end) co_return ReplicaErrc::request_timed_out;
+  if (log->compactor().cleanable().active_base_offset() < end) {
+    const auto rolled = co_await log->appender().roll();
+    if (!rolled) co_return partition.failures().failed(*log, rolled.error());
+    partition.log_moved();
+  }
+  co_return candidate_of(partition);
+}
+
+Task<bool> LogCleaner::compact_now(PartitionKey key, Offset end) {
+  std::optional<Candidate> chosen;
+  {
+    const auto turn = co_await choosing_.turn();
+    co_await load_checkpoints();
+    const auto failed = uncleanable_.find(key);
+    if (failed != uncleanable_.end() && shard_.clock().now() < failed->second.retry_at) co_return false;
+    if (is_stopping_ || in_progress_.contains(key)) co_return false;
+    const auto close = [end](Partition& partition) { return close_segments_at_home(partition, end); };
+    auto candidate = co_await replicas_.on_partition(key, close);
+    if (!candidate) co_return false;
+    hosted_[candidate->dir].insert(candidate->name);
+    if (candidate->truncated_to) checkpoints_.truncate(candidate->dir, candidate->name, *candidate->truncated_to);
+    candidate->log.config.min_compaction_lag_ms = 0;
+    co_await judge(*candidate);
+    if (candidate->offsets.first_dirty < end) {
+      if (candidate->dirt.first_uncleanable < end) co_return false;
+      in_progress_.insert(key);
+      chosen = std::move(*candidate);
+    }
+  }
+  if (chosen) {
+    const Candidate before = *chosen;
+    const bool is_cleaned = co_await clean(std::move(*chosen));
+    in_progress_.erase(key);
+    if (!is_cleaned || checkpoints_.find(before.dir, before.name, key.topic_id) < end) co_return false;
+  }
+  const auto removed = co_await replicas_.on_partition(key, remove_replaced_files_at_home);
+  co_return removed.has_value();
 }
 
 // Returns the compacted logs that have changed since the last call, or were passed to examine_again().

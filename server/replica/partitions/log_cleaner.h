@@ -44,6 +44,9 @@ class LogCleaner {
 
   // Cleans the filthiest log; false when none is worth it, or it could not be cleaned now.
   Task<bool> clean_filthiest();
+  // Removes the records of one log that a record below `end` has replaced, and the files that had them.  It ignores
+  // the dirty ratio and the delays of the log.  Returns false if that is not complete yet.
+  Task<bool> compact_now(PartitionKey key, Offset end);
   // Removes old segments of compacted logs: those that cleanup.policy=compact,delete lets go, or DeleteRecords.
   Task<void> delete_old_segments();
   // Removes a log from the checkpoint of `dir`.  It is then cleaned from its start again.
@@ -75,6 +78,8 @@ class LogCleaner {
   };
 
   static Task<std::vector<Candidate>> candidates_at_home(DuePartitions& due);
+  static Candidate candidate_of(Partition& partition);
+  static Task<Result<Candidate>> close_segments_at_home(Partition& partition, Offset end);
   Task<std::vector<Candidate>> collect();
   void examine_again(const Candidate& candidate);
   Task<std::optional<Candidate>> choose();
