@@ -41,7 +41,7 @@ DeadLetterResult<> check_name(std::string_view stored, const BrokerConfig& broke
 }
 
 DeadLetterResult<> admit(NewTopic& topic, const Tenant& tenant, const MetadataImage& image, const BrokerConfig& config,
-                         MetadataAllowance& allowance) {
+                         const InheritedValues& inherited, MetadataAllowance& allowance) {
   const TenantSettings& settings = tenant.settings();
   if (settings.is_encrypted) {
     if (const auto checked = check_can_encrypt(image, config, tenant.name()); !checked)
@@ -49,7 +49,7 @@ DeadLetterResult<> admit(NewTopic& topic, const Tenant& tenant, const MetadataIm
   }
   if (settings.topic_policy && settings.topic_policy->has_rule_for(kTimestampTypeKey))
     std::erase_if(topic.configs, [](const auto& own) { return own.name == kTimestampTypeKey; });
-  auto refusal = apply_topic_rules(settings, inherited_values(config), topic);
+  auto refusal = apply_topic_rules(settings, inherited, topic);
   if (!refusal) refusal = allowance.take(topic, config.num_partitions);
   // The topic that another partition of the group is creating can be this one.
   if (refusal) return DeadLetterFailure{std::move(refusal->message), tenant.usage()->pending_topics > 0};
@@ -91,10 +91,12 @@ Task<DeadLetterResult<>> create_dead_letter_topic(const DeadLetterTopic& topic, 
   wanted.replication_factor = kUseDefault;
   wanted.configs.push_back({.name = kEnableKey, .value = "true"});
   wanted.configs.push_back({.name = kTimestampTypeKey, .value = "CreateTime"});
+  const InheritedValues inherited = inherited_values(*config);
   std::optional<MetadataAllowance> allowance;
   if (tenant != nullptr) {
     allowance.emplace(*tenant, [&cluster] { return cluster.image(); });
-    if (const auto admitted = admit(wanted, *tenant, *topic.image, *config, *allowance); !admitted) co_return admitted;
+    if (const auto admitted = admit(wanted, *tenant, *topic.image, *config, inherited, *allowance); !admitted)
+      co_return admitted;
   }
   ControllerRequest surroundings;
   surroundings.is_forwarded = true;

@@ -72,11 +72,12 @@ class SettingsAdmission {
   std::optional<ApiErrorView> admit(Resource& resource, bool replaces_all) {
     const ConfigResourceType type = config_resource_type_of(resource.resource_type);
     if (type != ConfigResourceType::TOPIC && type != ConfigResourceType::GROUP) return std::nullopt;
+    const ConfigResource stored{type, std::string(resource.resource_name)};
+    const TenantSettings& settings = ctx_.session().tenant->settings();
     auto refusal = type == ConfigResourceType::TOPIC
-                       ? apply_setting_rules(ctx_.session().tenant->settings(), inherited_, resource.configs)
+                       ? apply_setting_rules(settings, inherited_, &image_->configs.of(stored), resource.configs)
                        : check_sizes(setting_changes(resource.configs));
-    if (!refusal)
-      refusal = take({type, std::string(resource.resource_name)}, setting_changes(resource.configs), replaces_all);
+    if (!refusal) refusal = take(stored, setting_changes(resource.configs), replaces_all);
     return kept_refusal(ctx_, std::move(refusal));
   }
 
@@ -109,6 +110,7 @@ class SettingsAdmission {
   }
 
   RequestContext& ctx_;
+  const MetadataImagePtr image_ = ctx_.services().metadata.image();  // Admitted resources refer to these two.
   const InheritedValues inherited_;
   MetadataAllowance allowance_;
   std::map<ConfigResource, std::int64_t> bytes_before_;  // Of the resources that grow.

@@ -19,9 +19,7 @@ std::optional<ApiErrorView> kept_refusal(RequestContext& ctx, MaybeTopicRefusal 
   return ApiErrorView{refusal->code, ctx.keep(std::move(refusal->message))};
 }
 
-InheritedValues inherited_by_tenant(RequestContext& ctx) {
-  return ctx.session().tenant->settings().topic_policy ? inherited_values(effective_config(ctx)) : InheritedValues{};
-}
+InheritedValues inherited_by_tenant(RequestContext& ctx) { return inherited_values(effective_config(ctx)); }
 
 MetadataAllowance allowance_of_tenant(RequestContext& ctx) {
   return {*ctx.session().tenant, [&metadata = ctx.services().metadata] { return metadata.image(); }};

@@ -38,7 +38,8 @@ Task<void> NewTopics::add_defaults(wire::CreateTopicsRequest& request) {
       const CreationDefaults defaults = co_await look_up_creation_defaults(services_);
       brokers_default = defaults.num_partitions;
     }
-    topic.num_partitions = *brokers_default;
+    const std::int64_t limit = std::max<std::int64_t>(*settings.limits.partitions, 1);
+    topic.num_partitions = static_cast<std::int32_t>(std::min<std::int64_t>(*brokers_default, limit));
   }
 }
 

@@ -35,14 +35,15 @@ class TopicRuleCheck {
 
  private:
   const TopicPolicy* policy() const;
-  Task<void> look_up_inherited();
+  Task<void> look_up_inherited(bool has_settings);
   template <class Request>
   Task<void> apply_to_resources(Request& request);
   void deny(std::string_view topic, MaybeTopicRefusal refusal);
 
   RequestContext& ctx_;
   AccessServices& services_;
-  std::optional<InheritedValues> inherited_;  // Nothing if the look-up has failed.
+  std::optional<InheritedValues> inherited_;        // Nothing if the look-up has failed.
+  std::map<std::string_view, ConfigMap> existing_;  // The own settings of the topics that the request alters.
   std::map<std::string_view, ApiErrorView> denials_;
 };
 

@@ -130,6 +130,28 @@ Task<std::optional<PartitionCounts>> look_up_all_topics(AccessServices& services
   co_return counts_in(metadata, prefix);
 }
 
+Task<void> look_up_topic_settings(AccessServices& services, std::map<std::string_view, ConfigMap>& topics) {
+  constexpr std::size_t kTopicsMax = 1000;  // The response for each has about 2 KiB.
+  constexpr std::int8_t kOfTopic = 1;       // Kafka's ConfigSource.
+  wire::DescribeConfigsRequest request;
+  for (const auto& [name, unused] : topics) {
+    if (request.resources.size() == kTopicsMax) break;
+    auto& resource = request.resources.emplace_back();
+    resource.resource_type = static_cast<std::int8_t>(ConfigResourceType::TOPIC);
+    resource.resource_name = name;
+    resource.configuration_keys.reset();
+  }
+  const auto response =
+      co_await call<wire::DescribeConfigsResponse>(services, kNoNode, kDescribeConfigs, std::move(request));
+  if (!response) co_return;
+  for (const auto& result : response->results) {
+    const auto topic = topics.find(result.resource_name);
+    if (topic == topics.end()) continue;
+    for (const auto& config : result.configs)
+      if (config.config_source == kOfTopic && config.value) topic->second.emplace(config.name, *config.value);
+  }
+}
+
 Task<CreationDefaults> look_up_creation_defaults(AccessServices& services) {
   CreationDefaults defaults;
   auto metadata = co_await look_up_metadata(services, std::span<const std::string_view>());

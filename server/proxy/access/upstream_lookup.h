@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -30,6 +31,9 @@ Task<std::optional<PartitionCounts>> look_up_topics(AccessServices& services, st
 
 // Returns all topics whose names have this prefix, or nothing if the cluster does not respond.
 Task<std::optional<PartitionCounts>> look_up_all_topics(AccessServices& services, std::string_view prefix);
+
+// Adds the own settings of each of these topics, as far as the proxy can read them.
+Task<void> look_up_topic_settings(AccessServices& services, std::map<std::string_view, ConfigMap>& topics);
 
 // The settings of the upstream brokers for new topics.
 struct CreationDefaults {

@@ -107,8 +107,8 @@ class ResponseTranslation final : public wire::EntityVisitor {
 
   void config_value(std::string_view key, std::string_view& value) const {
     if (key == kDeadLetterTopicKey) value = tenant_.owns(value) ? tenant_.to_client(value) : std::string_view();
-    // The operator's tools set these lists of node ids while replicas move.
-    if (key.ends_with(".replication.throttled.replicas") && value != "*") value = {};
+    // The operator's tools set these lists of node ids while replicas move.  A tenant could not copy them.
+    if (key.ends_with(".replication.throttled.replicas")) value = {};
   }
 
   // Every struct with a host has the id of the node before it.

@@ -23,16 +23,19 @@ struct SettingChange {
 };
 
 template <class Config>
+SettingChange setting_change(const Config& config) {
+  SettingChange change{config.name, config.value};
+  if constexpr (requires { config.config_operation; })
+    change.operation = static_cast<SettingChange::Operation>(config.config_operation);
+  if (change.operation == SettingChange::Operation::DELETE) change.value.reset();
+  return change;
+}
+
+template <class Config>
 std::vector<SettingChange> setting_changes(const std::vector<Config>& configs) {
   std::vector<SettingChange> changes;
   changes.reserve(configs.size());
-  for (const Config& config : configs) {
-    SettingChange change{config.name, config.value};
-    if constexpr (requires { config.config_operation; })
-      change.operation = static_cast<SettingChange::Operation>(config.config_operation);
-    if (change.operation == SettingChange::Operation::DELETE) change.value.reset();
-    changes.push_back(change);
-  }
+  for (const Config& config : configs) changes.push_back(setting_change(config));
   return changes;
 }
 

@@ -14,7 +14,7 @@ TEST(TopicRules, DefaultsFillOnlyWhatTheClientHasNotSet) {
   settings.topic_defaults = {{"cleanup.policy", "compact"}, {"retention.ms", "1000"}};
   NewTopic topic{.name = "orders", .num_partitions = kUseDefault, .replication_factor = 2};
   topic.configs.push_back({.name = "retention.ms", .value = "5"});
-  add_topic_defaults(settings, topic);
+  EXPECT_EQ(apply_topic_rules(settings, {}, topic), std::nullopt);
   EXPECT_EQ(topic.num_partitions, 6);
   EXPECT_EQ(topic.replication_factor, 2);
   ASSERT_EQ(topic.configs.size(), 2);
@@ -24,12 +24,12 @@ TEST(TopicRules, DefaultsFillOnlyWhatTheClientHasNotSet) {
 
 TEST(TopicRules, TheBrokerChoosesThePartitionsWithoutADefaultOrAnAssignment) {
   NewTopic topic{.name = "orders", .num_partitions = kUseDefault, .replication_factor = kUseDefault};
-  add_topic_defaults({}, topic);
+  EXPECT_EQ(apply_topic_rules({}, {}, topic), std::nullopt);
   EXPECT_EQ(topic.num_partitions, kUseDefault);
   TenantSettings settings;
   settings.num_partitions = 6;
   topic.assignments.emplace_back();
-  add_topic_defaults(settings, topic);
+  EXPECT_EQ(apply_topic_rules(settings, {}, topic), std::nullopt);
   EXPECT_EQ(topic.num_partitions, kUseDefault);
 }
 
@@ -37,10 +37,12 @@ TEST(TopicRules, ALimitCanBeReachedButNotExceeded) {
   const TenantLimits limits{.topics = 2, .partitions = 10};
   EXPECT_EQ(exceeded_topic_limit(limits, {1, 4}, {1, 6}), std::nullopt);
   EXPECT_EQ(exceeded_topic_limit(limits, {3, 4}, {0, 6}), std::nullopt);
-  EXPECT_EQ(exceeded_topic_limit(limits, {2, 4}, {1, 1}),
-            "This cluster may have 2 topics, and has 2. The limit is max.topics.");
+  EXPECT_EQ(
+      exceeded_topic_limit(limits, {2, 4}, {1, 1}),
+      "This cluster may have 2 topics, and has 2. The limit is max.topics. Delete topics, or ask for a higher limit.");
   EXPECT_EQ(exceeded_topic_limit(limits, {1, 4}, {1, 7}),
-            "This cluster may have 10 partitions, and would have 11. The limit is max.partitions.");
+            "This cluster may have 10 partitions, and would have 11. The limit is max.partitions. Delete topics, or "
+            "ask for a higher limit.");
 }
 
 TEST(TopicRules, OnlyTheOperatorCanPreallocate) {
