@@ -93,7 +93,7 @@ muir_library(server/client/search DEPENDS wire/base server/config server/client/
              PRIVATE_LINK RE2)
 muir_library(server/client/pages DEPENDS wire/schema server/client/connection server/client/records)
 muir_library(server/tenancy/tenant DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl auth/tls server/runtime
-             server/config server/metadata PRIVATE_LINK OpenSSL::Crypto RE2)
+             server/config server/metadata PRIVATE_LINK OpenSSL::SSL OpenSSL::Crypto RE2)
 muir_library(server/tenancy/audit DEPENDS wire/base wire/schema auth/acl server/runtime server/config
              server/tenancy/tenant TEST_DEPENDS server/metadata)
 muir_library(server/tenancy/quota DEPENDS wire/base server/runtime server/config server/metadata server/tenancy/tenant)
@@ -117,7 +117,7 @@ muir_library(server/replica/fetching DEPENDS wire/base server/runtime/metrics se
              server/errors server/tenancy/tenant server/replica/partitions)
 muir_library(server/request DEPENDS wire/base wire/codec wire/schema wire/record storage/disk auth/acl auth/sasl
              server/runtime/metrics server/runtime server/config server/metadata server/errors server/tenancy/tenant
-             server/tenancy/audit server/tenancy/quota)
+             server/tenancy/audit server/tenancy/quota server/metadata/links)
 muir_library(server/request/login/strimzi DEPENDS wire/base auth/sasl auth/claims auth/tls server/runtime
              server/runtime/http server/config)
 muir_library(server/request/authorizers DEPENDS wire/base wire/schema auth/acl auth/sasl auth/tls server/runtime
@@ -144,7 +144,7 @@ muir_library(server/coordinator/host DEPENDS wire/base wire/codec wire/schema wi
              server/coordinator/consumer_group server/coordinator/share_state server/coordinator/share_group
              server/coordinator/streams_group server/coordinator/transaction server/runtime/metrics
              server/metadata/links)
-muir_library(server/net DEPENDS wire/base wire/codec wire/schema storage/disk auth/tls server/runtime/metrics
+muir_library(server/net DEPENDS wire/base wire/codec wire/schema storage/disk auth/sasl auth/tls server/runtime/metrics
              server/runtime server/config server/metadata server/transport server/errors server/tenancy/tenant
              server/tenancy/audit server/tenancy/quota server/replica/fetching server/request server/request/login)
 
@@ -205,10 +205,12 @@ muir_library(server/proxy DEPENDS wire/base wire/codec wire/schema server/runtim
              server/request/login server/net server/proxy/access server/transport/tokens server/runtime/metrics
              wire/record auth/sasl server/metadata/links)
 muir_library(server/proxy/links DEPENDS wire/base wire/schema server/runtime server/metadata/links server/proxy)
+muir_library(server/proxy/tenants DEPENDS wire/base wire/schema wire/record server/runtime server/config server/metadata
+             server/tenancy/tenant server/client/connection server/client/records server/proxy/access server/proxy)
 
 # Floor 9
 muir_library(server/admin/http DEPENDS wire/base wire/codec wire/record auth/sasl auth/tls server/runtime server/config
-             PRIVATE_LINK Boost::url)
+             server/transport PRIVATE_LINK Boost::url)
 muir_library(server/admin/strimzi DEPENDS wire/base storage/log auth/tls server/config/kubernetes server/config
              server/admin/http)
 muir_embedded_files(console_files server/admin/console/web)
@@ -234,7 +236,7 @@ muir_library(server/handlers/steps DEPENDS wire/base wire/codec wire/schema wire
              server/coordinator/transaction server/coordinator/host server/net server/broker/share
              server/broker/services server/broker/tenants server/tenancy/audit server/request/authorizers
              server/metadata/links server/broker/links)
-muir_handlers(server/handlers DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log
+muir_handlers(server/handlers DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log auth/sasl
               server/runtime/metrics server/runtime server/config server/metadata server/errors server/tenancy/tenant
               server/tenancy/quota server/kraft/quorum server/kraft/controller server/kraft/channel
               server/replica/partitions server/replica/fetching server/request server/request/login
@@ -260,7 +262,7 @@ muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/dis
              server/broker/telemetry server/broker/tenants server/proxy server/admin/http
              server/admin/strimzi server/admin/console server/admin/metrics server/handlers server/handlers/telemetry
              server/handlers/tenant server/process/plugins server/admin/traffic server/config/tiering
-             server/broker/tiering server/proxy/links server/broker/links SOURCES ${version_source})
+             server/broker/tiering server/proxy/links server/proxy/tenants server/broker/links SOURCES ${version_source})
 muir_library(server/process/migration DEPENDS storage/disk storage/log storage/raft server/runtime server/config
              server/metadata server/client/connection server/client/admin server/kraft/quorum server/net
              server/broker/tenants server/process server/process/plugins server/request/authorizers
@@ -271,6 +273,7 @@ muir_library(server/cli/command_line DEPENDS wire/base wire/codec wire/record PR
 muir_library(server/cli/target DEPENDS wire/base wire/schema server/config server/client/connection
              server/client/schemas server/cli/command_line)
 muir_library(server/cli/records DEPENDS wire/base wire/codec wire/record server/config server/client/connection
+             server/client/admin
              server/client/records server/client/schemas server/client/search server/cli/command_line server/cli/target
              LINK Boost::json PRIVATE_LINK RE2)
 muir_library(server/cli/bench DEPENDS wire/base wire/codec wire/schema wire/record server/transport
@@ -311,7 +314,7 @@ muir_runs_rarely(server/broker/tiering storage/stores/cloud server/config/tierin
 muir_runs_rarely(server/broker/links/import server/broker/links/state server/broker/tenants
                  server/metadata/links server/client/connection server/client/pages server/request/login wire/http
                  server/coordinator/streams_group)
-muir_runs_rarely(server/broker/links/driver server/proxy/links server/broker/links)
+muir_runs_rarely(server/broker/links/driver server/proxy/links server/proxy/tenants server/broker/links)
 muir_runs_rarely(server/client/tiering server/cli/tiered server/client/links server/cli/links)
 muir_runs_rarely(server/broker/client server/broker/links/source server/broker/links/mirror)
 # Beast, Asio and CLI11 need much memory.

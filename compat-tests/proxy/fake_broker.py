@@ -10,7 +10,7 @@ from harness.proxy_process import Settings
 from harness.raw_connection import RawConnection
 
 TENANT: Settings = {"muir.tenants.listeners": "PLAINTEXT", "muir.tenant.acme.listeners": "PLAINTEXT",
-                    "muir.tenant.acme.secret": "0123456789abcdef"}
+                    "muir.tenant.acme.secret": "0123456789abcdef", "muir.proxy.tenants.topic": ""}
 
 
 class Accepted(RawConnection):  # type: ignore[misc]

@@ -92,12 +92,15 @@ ConfigResult<> ProxyServer::apply(const ProxySettings& settings) {
   auto tenants = make_tenants(settings, current_.tenants.get());
   if (!tenants) return tenants.error();
   next.tenants = std::move(*tenants);
+  next.tenant_gates = keepers_.gates_for(settings);
   auto limits = listeners_.prepare(*settings.config);
   if (!limits) return limits.error();
   next.limits = std::move(*limits);
   ConfigResult<> outcome;
   SharedServer::run_on(*shards_.front(), [&] { return publish(settings, next, outcome); });
-  if (outcome) current_ = std::move(next);
+  if (!outcome) return outcome;
+  keepers_.apply(settings, next.tenant_gates);
+  current_ = std::move(next);
   return outcome;
 }
 
@@ -117,6 +120,7 @@ Task<void> ProxyServer::publish(const ProxySettings& settings, const Prepared& n
 
 void ProxyServer::publish_on_this_shard(const ProxySettings& settings, const Prepared& next) {
   metadata_.publish(settings.access);
+  proxy_.of_this_shard().tenant_gates = next.tenant_gates;
   tenants_.publish(next.tenants);
 }
 
@@ -151,9 +155,27 @@ ConfigResult<> ProxyServer::reload(ProxySettings next) {
   return {};
 }
 
+// The default of muir.proxy.node.ids does not tell which brokers exist.
+void ProxyServer::check_addresses() {
+  TenantEndpoints endpoints;
+  for (const RouteSettings& route : settings_.routes) {
+    if (!route.addresses.has_tenants || !settings_.file.contains(NodeIds::kKey)) continue;
+    const std::string& listener = route.listener.listener_name;
+    const auto tls = tls_.get()->of(listener);
+    const auto names = tls ? std::optional(CertificateNames::of_listener(*tls)) : std::nullopt;
+    std::int32_t number = 0;
+    for (const std::int32_t id : settings_.node_ids.all()) {
+      ++number;
+      endpoints.push_back({id, number, listener, host_of_node(route.addresses.host, number), names});
+    }
+  }
+  while (!address_troubles_.update(current_.tenants, endpoints, clock_.wall_ms())) continue;
+}
+
 void ProxyServer::stop() {
   if (!std::exchange(has_started_, false)) return;
   log_info("Shutting down");
+  keepers_.stop();
   if (admin_) admin_->close();
   SharedServer::run_on(*shards_.front(), [this] { return links_.stop(); });
   SharedServer::run_on(*shards_.front(), [this] { return listeners_.stop(); });

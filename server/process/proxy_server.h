@@ -10,10 +10,12 @@
 #include "server/proxy/links/proxy_links.h"
 #include "server/proxy/proxy_apis.h"
 #include "server/proxy/proxy_services.h"
+#include "server/proxy/tenants/tenant_keepers.h"
 #include "server/request/token_credentials.h"
 #include "server/runtime/pool.h"
 #include "server/tenancy/audit/audit_log.h"
 #include "server/tenancy/quota/client_quota_manager.h"
+#include "server/tenancy/tenant/tenant_addresses.h"
 #include "server/tenancy/tenant/tenant_cache.h"
 
 namespace muir::server {
@@ -34,6 +36,9 @@ class ProxyServer {
   // Applies all of the new settings, or none of them.
   ConfigResult<> reload(ProxySettings next);
 
+  // Brings the problems with the addresses of tenants in the list of troubles up to date.
+  void check_addresses();
+
   // Closes every connection, and returns when every shard has ended.
   void stop();
 
@@ -44,6 +49,7 @@ class ProxyServer {
   struct Prepared {
     Routes routes;
     std::shared_ptr<const TenantSet> tenants;
+    TenantGatesOfListeners tenant_gates;
     ConnectionLimits limits;
   };
 
@@ -72,8 +78,10 @@ class ProxyServer {
   const ApiTable tenant_apis_{proxy_apis(ProxyClients::of_tenants)};
   ProxyServices proxy_{broker_apis_, {}};
   ProxyLinks links_{proxy_, shards_};
+  TenantKeepers keepers_{pool_};
   Services services_;
   Prepared current_;
+  AddressTroubles address_troubles_;
   ProxyListeners listeners_;
   std::unique_ptr<AdminListener> admin_;  // Null without muir.admin.listener.
   bool has_started_ = false;

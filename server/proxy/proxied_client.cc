@@ -9,6 +9,7 @@
 #include "server/tenancy/quota/client_throttle.h"
 #include "server/tenancy/tenant/tenant.h"
 #include "server/transport/errc.h"
+#include "wire/base/backoff.h"
 
 namespace muir::server {
 namespace {
@@ -176,6 +177,32 @@ void ProxiedClient::upstream_ended(const NodeError& why, bool was_idle) {
   if (close_client) close_client();
 }
 
+TenantGate::State ProxiedClient::state_of_tenant() const {
+  if (session_.tenant == nullptr) return TenantGate::State::open;
+  const TenantGatesOfListeners& all = services_.get<ProxyServices>().of_this_shard().tenant_gates;
+  const auto gates = all.find(session_.listener_name);
+  if (gates == all.end()) return TenantGate::State::open;
+  const auto gate = gates->second->find(session_.tenant->name());
+  const bool is_known = gate != gates->second->end() && gate->second->cluster_id == session_.tenant->cluster_id();
+  return is_known ? gate->second->state.load() : TenantGate::State::closed;
+}
+
+// To close the connection is the only refusal after which every client tries again.
+Task<NodeResult<>> ProxiedClient::wait_for_tenant() {
+  constexpr std::chrono::seconds kWaitMax{10};
+  const Instant deadline = services_.clock.now() + kWaitMax;
+  Backoff backoff(std::chrono::milliseconds{5}, std::chrono::milliseconds{250});
+  while (state_of_tenant() == TenantGate::State::unchecked && !is_client_closed_ && services_.clock.now() < deadline) {
+    Sleep sleep(Shard::current()->timers(), services_.clock.now() + backoff.next());
+    waits_.push_back(&sleep);
+    co_await sleep;
+    std::erase(waits_, &sleep);
+  }
+  CpuAccount::enter(payer_of(session_.throttle));
+  if (state_of_tenant() == TenantGate::State::open && !is_client_closed_) co_return NodeResult<>();
+  co_return must_reconnect("the cluster has not confirmed that the name of the tenant belongs to it");
+}
+
 Task<NodeResult<>> ProxiedClient::connect() {
   if (!node_) co_return must_reconnect("no id in muir.proxy.node.ids has this address");
   const RoutePtr route = route_;
@@ -216,6 +243,7 @@ Task<Result<UpstreamConnection*>> ProxiedClient::upstream(wire::ApiKey api) {
   }
   if (has_ended_ || turned_) co_return NetErrc::closed_by_us;
   NodeResult<> ready;
+  if (!is_part_of_login(api) && state_of_tenant() != TenantGate::State::open) ready = co_await wait_for_tenant();
   if (is_rerouted_) ready = must_reconnect("the configuration of its address has changed");
   if (ready && (!connection_ || !has_dialed_)) ready = co_await connect();
   if (ready && dial_.needs_login()) {

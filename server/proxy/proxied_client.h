@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "server/proxy/access/access_services.h"
+#include "server/proxy/tenant_gate.h"
 #include "server/proxy/turned_connection.h"
 #include "server/proxy/upstream_dial.h"
 #include "server/request/proxy_session.h"
@@ -68,6 +69,8 @@ class ProxiedClient final : public ProxySession, private SwitchGate::GateClient 
   void close_upstream();
   void follow(const RoutePtr& route);
   std::optional<NodeId> wanted_node() const;
+  TenantGate::State state_of_tenant() const;
+  Task<NodeResult<>> wait_for_tenant();
   Task<NodeResult<>> connect();
   Task<NodeResult<>> check_broker();
   void upstream_ended(const NodeError& why, bool was_idle);

@@ -37,6 +37,7 @@ constexpr ConfigKey kKeys[] = {
     {"id", STRING, kNull, rule(Rule::Kind::non_empty_string), LOW},
     {"link.name", STRING, "", any_value(), MEDIUM},
     {"routing", STRING, "port", one_of("port,sni"), HIGH},
+    {"tenants.topic", STRING, "__muir_proxy_tenants", any_value(), LOW},
     {"upstream.bootstrap.servers", LIST, "", any_value(), HIGH},
     {"upstream.proxy.protocol", BOOLEAN, "false", any_value(), LOW},
     {"upstream.response.max.bytes", INT, "134217728", at_least(1024), LOW},

@@ -12,6 +12,7 @@
 #include "server/proxy/old_client_log.h"
 #include "server/proxy/route_settings.h"
 #include "server/proxy/switch_gate.h"
+#include "server/proxy/tenant_gate.h"
 #include "server/proxy/upstream_cluster.h"
 #include "server/request/api_table.h"
 #include "server/runtime/service_groups.h"
@@ -56,6 +57,7 @@ struct ProxyServices {
     RequestMemory responses;  // Limits the responses that are being received.  Each listener has an account.
     Routes routes;
     std::map<std::string, SwitchGate, std::less<>> gates;  // By listener name.
+    TenantGatesOfListeners tenant_gates;
     OldClientLog old_clients;
   };
 

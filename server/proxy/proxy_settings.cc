@@ -75,8 +75,9 @@ ConfigResult<> read_routes(const ProxyKeys& keys, ProxySettings& settings) {
   return {};
 }
 
-ConfigResult<TenantSettings> read_tenant_settings(std::string_view name, const ConfigMap& keys,
+ConfigResult<TenantSettings> read_tenant_settings(std::string_view name, ConfigMap keys,
                                                   const ProxySettings::OfTenant* before) {
+  keys.erase(std::string(ProxySettings::kAdoptKey));
   auto settings = TenantSettings::parse(name, keys);
   if (!settings || settings->security == nullptr) return settings;
   const auto old = before != nullptr ? before->tenant->settings().security : nullptr;
@@ -93,8 +94,14 @@ ConfigResult<> read_tenant(std::string_view name, const ProxySettings::OfTenant*
                            const std::shared_ptr<const NodeNumbers>& nodes, ProxySettings::OfTenant& next) {
   auto settings = read_tenant_settings(name, next.keys, before);
   if (!settings) return settings.error();
-  if (has_acls(next.rules) && settings->super_users.empty())
-    return invalid_config("its ACLs are only enforced if it has super.users; set that key");
+  if (settings->is_open_by_default() && settings->state != TenantState::deleting) {
+    if (has_acls(next.rules)) return invalid_config("its ACLs are only enforced if it has super.users; set that key");
+    const TenantSettings* const old = before != nullptr ? &before->tenant->settings() : nullptr;
+    if (old != nullptr && old->enforces_acls() && old->state != TenantState::deleting)
+      return invalid_config(std::string(kAclsWouldEnd));
+  }
+  if (has_acls(next.rules) && settings->acls_enable == false)
+    return invalid_config("its ACLs are not enforced with acls.enable=false; remove them or that key");
   Tenant::Parts parts{.settings = std::move(*settings), .nodes = nodes};
   parts.usage = before != nullptr ? before->tenant->usage() : std::make_shared<TenantUsage>();
   if (before != nullptr && before->rules == next.rules) {
@@ -155,7 +162,7 @@ std::string_view needs_principal(const RouteSettings& route, const ProxySettings
   if (!has_other_logins &&
       (tenant.limits.logins_per_second || (tenant.security && tenant.security->issuer() != nullptr)))
     return "it cannot enforce the max.logins.per.second or sasl.oauthbearer.* of a tenant; remove these keys";
-  return tenant.super_users.empty() ? "" : "it cannot enforce the ACLs of a tenant; remove its super.users";
+  return tenant.enforces_acls() ? "it cannot enforce the ACLs of a tenant; remove its super.users" : "";
 }
 
 ConfigResult<> check_passthrough(const ProxySettings& settings) {

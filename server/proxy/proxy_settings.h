@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "server/config/broker_config.h"
@@ -17,6 +18,9 @@ namespace muir::server {
 
 // The file of a proxy, parsed and checked.  A value.  Secret: never logged.
 struct ProxySettings {
+  // With this key, a tenant takes over the data that has belonged to the tenant with this cluster id.
+  static constexpr std::string_view kAdoptKey = "adopt.cluster.id";
+
   struct OfTenant {
     ConfigMap keys;  // After `muir.tenant.NAME.`, without the rules.
     ConfigMap rules;

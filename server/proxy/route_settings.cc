@@ -98,6 +98,7 @@ ConfigResult<RouteSettings> RouteSettings::read(const ConfigMap& keys, const End
   route.writes_proxy_header = values.boolean("upstream.proxy.protocol");
   route.response_bytes_max = static_cast<std::size_t>(values.int32("upstream.response.max.bytes"));
   route.response_timeout = values.milliseconds("upstream.response.timeout.ms");
+  route.tenants_topic = values.text("tenants.topic");
   auto read = read_bootstrap_servers(values, route);
   if (read) read = read_addresses(values, advertised, route);
   if (read) read = read_security(keys, values, route);

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "server/config/client_login.h"
@@ -32,6 +33,7 @@ struct RouteSettings {
   bool writes_proxy_header = false;
   std::size_t response_bytes_max = 0;
   std::chrono::milliseconds response_timeout{};
+  std::string tenants_topic;                 // It records the owners of the names of tenants.  Empty: none.
   std::shared_ptr<const ListenerLink> link;  // Null without muir.proxy.link.name.
 };
 

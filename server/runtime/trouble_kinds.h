@@ -24,13 +24,18 @@ enum class Job : std::uint8_t {
   log_gap,
   metadata_snapshot,
   oauth_token,
+  proxy_tenant,
   replication,
+  revocation_list,
+  tenant_address,
   tenants,
   tiered_deletion,
   tiered_metadata,
   tiered_read,
   tiered_upload,
   transaction_markers,
+  transit_token,
+  usage_history,
 };
 
 // Describes the effect of a failing job, and its remedy.

@@ -52,7 +52,7 @@ Task<NodeResult<std::shared_ptr<NodeConnection>>> Dialer::open(std::string addre
   if (loop_->is_interrupted)
     co_return node_error(NodeErrc::unreachable, "cannot connect to " + address + ": interrupted");
   const auto attempt = loop_->attempts.emplace(loop_->attempts.end());
-  auto connecting = loop_->dialer.connect(std::move(*parsed), *attempt);
+  auto connecting = loop_->dialer.connect(std::move(*parsed), *attempt, loop_->client);
   auto connection = co_await connecting;
   if (!loop_->is_interrupted) loop_->attempts.erase(attempt);  // Loop::run() resumes this task while it iterates.
   if (!connection) co_return connection;

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,9 @@ class Dialer {
   const Detour* detour() const { return detour_.get(); }  // May be null.
   bool has_tls() const { return security_->tls() != nullptr; }
 
+  // Begins each later connection of all copies with a header of the PROXY protocol that names no client.
+  void write_proxy_headers() const { loop_->client.emplace(); }
+
   // Connects to `address`, host:port or [host]:port, and logs in.
   NodeResult<std::shared_ptr<NodeConnection>> connect(const std::string& address) const;
   // Does the same inside of wait_for().  Several of these tasks may run at once.
@@ -54,6 +58,7 @@ class Dialer {
 
     Shard shard;
     NodeDialer dialer;
+    std::optional<PeerAddress> client;
     std::list<ConnectAttempt> attempts;
     std::vector<std::weak_ptr<NodeConnection>> connections;
     std::atomic<bool> is_interrupted{false};

@@ -77,8 +77,8 @@ constexpr ApiRule kRules[] = {
     {.api = Key::DESCRIBE_CLUSTER},
     {.api = Key::DESCRIBE_PRODUCERS, .topic = READ, .wording = kOfError},
     {.api = Key::UNREGISTER_BROKER, .audience = kOperators, .wording = kPermission},
-    {.api = Key::DESCRIBE_TRANSACTIONS, .listed = ResourceType::TOPIC, .order = DeniedOrder::as_requested},
-    {.api = Key::LIST_TRANSACTIONS, .listed = ResourceType::TRANSACTIONAL_ID},
+    {.api = Key::DESCRIBE_TRANSACTIONS, .listed = ResourceType::TOPIC, .order = DeniedOrder::as_requested, .make_check = transaction_listing_check},
+    {.api = Key::LIST_TRANSACTIONS, .listed = ResourceType::TRANSACTIONAL_ID, .make_check = transaction_listing_check},
     {.api = Key::CONSUMER_GROUP_HEARTBEAT, .make_check = subscription_check},
     {.api = Key::CONSUMER_GROUP_DESCRIBE, .make_check = group_description_check},
     // All clients of a broker share one table of instance ids.

@@ -34,6 +34,7 @@ std::unique_ptr<ApiCheck> init_producer_id_check(const CheckedRequest& request);
 std::unique_ptr<ApiCheck> add_partitions_to_txn_check(const CheckedRequest& request);
 std::unique_ptr<ApiCheck> end_txn_check(const CheckedRequest& request);
 std::unique_ptr<ApiCheck> txn_offset_commit_check(const CheckedRequest& request);
+std::unique_ptr<ApiCheck> transaction_listing_check(const CheckedRequest& request);
 std::unique_ptr<ApiCheck> write_txn_markers_check(const CheckedRequest& request);
 
 // cluster_checks.cc

@@ -1,12 +1,17 @@
+#include <set>
 #include <vector>
 
 #include "server/metadata/internal_topics.h"
 #include "server/proxy/access/api_check.h"
+#include "server/proxy/access/retired_transactions.h"
 #include "server/proxy/access/special_checks.h"
 #include "server/proxy/access/upstream_lookup.h"
 #include "wire/schema/add_partitions_to_txn_request.h"
 #include "wire/schema/add_partitions_to_txn_response.h"
+#include "wire/schema/describe_transactions_request.h"
+#include "wire/schema/describe_transactions_response.h"
 #include "wire/schema/init_producer_id_request.h"
+#include "wire/schema/list_transactions_response.h"
 #include "wire/schema/txn_offset_commit_request.h"
 
 namespace muir::server {
@@ -109,6 +114,38 @@ class TxnOffsetCommitCheck final : public ApiCheck {
   }
 };
 
+// Hides the transactional ids of an earlier tenant of the same name.
+class TransactionListingCheck final : public ApiCheck {
+ public:
+  using ApiCheck::ApiCheck;
+
+ private:
+  Task<ApiErrorView> check_response(AnyMessage& response) override {
+    const ApiErrorView why = co_await ApiCheck::check_response(response);
+    if (why || tenant() == nullptr) co_return why;
+    if (auto* const described = response.as<wire::DescribeTransactionsResponse>()) {
+      for (auto& id : described->transaction_states)
+        if (is_retired(id))
+          id = {.error_code = ErrorCode::TRANSACTIONAL_ID_NOT_FOUND, .transactional_id = id.transactional_id};
+      co_return ApiErrorView{};
+    }
+    auto& listed = response.as<wire::ListTransactionsResponse>()->transaction_states;
+    AnyMessage sent(wire::DescribeTransactionsRequest::table()), received(wire::DescribeTransactionsResponse::table());
+    auto& ids = sent.as<wire::DescribeTransactionsRequest>()->transactional_ids;
+    for (const auto& id : listed)
+      if (id.transaction_state == kRetiredState && tenant()->owns(id.transactional_id))
+        ids.push_back(id.transactional_id);
+    if (ids.empty()) co_return ApiErrorView{};
+    const auto called = co_await services_.call(kNoNode, 0, sent, received);
+    if (!called) co_return ApiErrorView{ErrorCode::COORDINATOR_NOT_AVAILABLE};
+    std::set<std::string_view> retired;
+    for (const auto& id : received.as<wire::DescribeTransactionsResponse>()->transaction_states)
+      if (is_retired(id)) retired.insert(id.transactional_id);
+    std::erase_if(listed, [&retired](const auto& id) { return retired.contains(id.transactional_id); });
+    co_return ApiErrorView{};
+  }
+};
+
 // A tenant can name only its own partitions, where it may abort a hanging transaction.
 class WriteTxnMarkersCheck final : public ApiCheck {
  public:
@@ -137,6 +174,10 @@ std::unique_ptr<ApiCheck> end_txn_check(const CheckedRequest& request) {
 
 std::unique_ptr<ApiCheck> txn_offset_commit_check(const CheckedRequest& request) {
   return std::make_unique<TxnOffsetCommitCheck>(request);
+}
+
+std::unique_ptr<ApiCheck> transaction_listing_check(const CheckedRequest& request) {
+  return std::make_unique<TransactionListingCheck>(request);
 }
 
 std::unique_ptr<ApiCheck> write_txn_markers_check(const CheckedRequest& request) {
