@@ -119,7 +119,8 @@ OperationResult<> OwnerTopic::read(ClusterConnection& cluster) {
   for (bool has_more = true; outcome && has_more; has_more = position_ < end_) outcome = fetch(cluster);
   if (outcome) return outcome;
   leader_.clear();
-  is_forbidden_ = is_forbidden_ || outcome.error().code == ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+  const ErrorCode code = outcome.error().code;
+  is_forbidden_ |= code == ErrorCode::TOPIC_AUTHORIZATION_FAILED || code == ErrorCode::UNSUPPORTED_VERSION;
   return outcome;
 }
 

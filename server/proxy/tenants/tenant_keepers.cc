@@ -117,9 +117,11 @@ class TenantKeeper {
     wanted.login = route.login;
     const auto security = NodeSecurity::load(wanted);
     if (!security) return security.error().message;
-    const Dialer dialer(
-        *security, pool_,
-        {.client_id = "muir-proxy-tenants", .setup_timeout = kKeeperTimeout, .login_timeout = kKeeperTimeout});
+    const Dialer dialer(*security, pool_,
+                        {.client_id = "muir-proxy-tenants",
+                         .setup_timeout = kKeeperTimeout,
+                         .login_timeout = kKeeperTimeout,
+                         .foreign_cluster_id = ""});
     if (route.writes_proxy_header) dialer.write_proxy_headers();
     operations::ClusterConnection cluster(servers_of(route), dialer, {.timeout = kKeeperTimeout});
     show_dialer(&dialer);
