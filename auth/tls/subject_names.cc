@@ -1,6 +1,8 @@
 #include "auth/tls/subject_names.h"
 
 #include <algorithm>
+#include <array>
+#include <ctime>
 #include <string_view>
 
 #include <fmt/format.h>
@@ -27,6 +29,29 @@ std::vector<std::string> alternative_names(const X509* certificate) {
   }
   std::ranges::sort(texts);
   return texts;
+}
+
+std::vector<std::string> host_names(const X509* certificate) {
+  constexpr std::size_t kKindBytes = 4;
+  std::vector<std::string> hosts;
+  bool has_dns_name = false;
+  for (const std::string& name : alternative_names(certificate)) {
+    has_dns_name |= name.starts_with("[2, ");
+    if (name.starts_with("[2, ") || name.starts_with("[7, "))
+      hosts.push_back(name.substr(kKindBytes, name.size() - kKindBytes - 1));
+  }
+  std::array<char, 256> common{};
+  const X509_NAME* const subject = ::X509_get_subject_name(certificate);
+  if (!has_dns_name && ::X509_NAME_get_text_by_NID(subject, NID_commonName, common.data(), common.size()) > 0)
+    hosts.emplace_back(common.data());
+  return hosts;
+}
+
+std::optional<std::chrono::sys_seconds> expiry_of(const X509* certificate) {
+  std::tm time{};
+  if (::ASN1_TIME_to_tm(::X509_get0_notAfter(certificate), &time) != 1) return std::nullopt;
+  const std::chrono::sys_days day = std::chrono::year(1900 + time.tm_year) / (1 + time.tm_mon) / time.tm_mday;
+  return day + std::chrono::hours(time.tm_hour) + std::chrono::minutes(time.tm_min) + std::chrono::seconds(time.tm_sec);
 }
 
 }  // namespace muir::auth

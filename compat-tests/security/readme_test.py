@@ -84,7 +84,8 @@ ELSEWHERE = [
     (HOSTING, "./dev build", None, "the tests have been built, and their packages installed, in the same way"),
     *((HOSTING, start, "hosting_page_test.py", AS_IT_STANDS) for start in (
         "for name in host", "cat > broker.properties", "muir broker", "for name in acme zenith; do\n  muir", "muir tenant alter",
-        "for name in acme zenith; do\n  cat", "$ muir consume", "$ curl", "cat > bill.sh", "$ sh bill.sh")),
+        "for name in acme zenith; do\n  cat", "$ muir consume", "$ curl", "cat > bills.sh", "$ sh bills.sh",
+        "$ muir tenant describe")),
     (STRIMZI, "docker build", "strimzi_cases.py", "rolls pods to that image, under a stand-in for the operator"),
     (STRIMZI, "config.providers=", "providers_test.py", "resolves such variables with a mock of the API server"),
     (TEST_BROKER, "docker build", None, "no test has Docker; modules_test.py builds the image by buildah"),

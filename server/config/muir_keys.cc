@@ -16,6 +16,8 @@ constexpr ConfigKey kMuirKeys[] = {
     {"muir.admin.allow.insecure.metrics", BOOLEAN, "false", any_value(), MEDIUM, read_only, honoured,
      "Whether `muir.admin.listener` may have another address than loopback without TLS and authentication. It then "
      "serves only the metrics and the health checks. The metrics name all topics and groups."},
+    {"muir.admin.billing.principals", STRING, kNull, any_value(), LOW, read_only, honoured,
+     "Like `muir.admin.principals`, for client certificates with the role `billing`."},
     {"muir.admin.console.client.config", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
      "A file with the settings of a Kafka client, with which the console connects to the cluster. It needs "
      "`muir.admin.users.file` or `muir.admin.principals`. Without a value the console is an anonymous client of this "
@@ -40,6 +42,9 @@ constexpr ConfigKey kMuirKeys[] = {
     {"muir.admin.listener", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
      "Where metrics, health checks and the console are served: `[http://|https://][HOST:]PORT`. The default host is "
      "127.0.0.1. Without a value nothing is served, and nothing is measured."},
+    {"muir.admin.load.balancers", LIST, "", any_value(), LOW, read_only, honoured,
+     "The IP addresses and networks whose connections to `muir.admin.listener` must begin with a header of the PROXY "
+     "protocol. Each of them can claim to be any client."},
     {"muir.admin.metrics.partitions.enable", BOOLEAN, "true", any_value(), LOW, read_only, honoured,
      "Whether `/metrics` has series for each partition. Without them it still has the sums for topics and groups."},
     {"muir.admin.metrics.principals", STRING, kNull, any_value(), LOW, read_only, honoured,
@@ -47,12 +52,15 @@ constexpr ConfigKey kMuirKeys[] = {
     {"muir.admin.principals", STRING, kNull, any_value(), LOW, read_only, honoured,
      "The principals of the client certificates that may use `muir.admin.listener`, separated by semicolons as in "
      "`super.users`."},
+    {"muir.admin.reverse.proxies", LIST, "", any_value(), LOW, read_only, honoured,
+     "The IP addresses and networks of the proxies before `muir.admin.listener` that add the client's address to "
+     "`X-Forwarded-For`. Each of them can claim to be any client."},
     {"muir.admin.tenants.enable", BOOLEAN, "false", any_value(), MEDIUM, read_only, honoured,
      "Whether the SCRAM users of tenants may log in to `muir.admin.listener` as `USER@TENANT`. They see only their "
      "virtual cluster. It needs `muir.admin.users.file` or `muir.admin.principals`."},
     {"muir.admin.users.file", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
      "A file with a line `NAME=PASSWORD` for each user who may use `muir.admin.listener` by HTTP basic "
-     "authentication. `NAME:viewer=PASSWORD` and `NAME:metrics=PASSWORD` give a lower role than `admin`."},
+     "authentication. `NAME:ROLE=PASSWORD` gives the role `viewer`, `billing` or `metrics` instead of `admin`."},
     {"muir.admin.viewer.principals", STRING, kNull, any_value(), LOW, read_only, honoured,
      "Like `muir.admin.principals`, for client certificates with the role `viewer`."},
     {"muir.authentication.timeout.ms", INT, "10000", at_least(0), MEDIUM, read_only, honoured,
@@ -75,6 +83,9 @@ constexpr ConfigKey kMuirKeys[] = {
      "How far the bytes and the leaders of a broker may differ from the mean before the balancer moves anything."},
     {"muir.client.telemetry.enable", BOOLEAN, "false", any_value(), LOW, read_only, honoured,
      "Whether clients may push the metrics that subscriptions ask for (KIP-714). `muir.admin.listener` exports them."},
+    {"muir.connections.close.on.removal", BOOLEAN, "false", any_value(), MEDIUM, read_only, honoured,
+     "Whether a connection is closed when the password, delegation token, CA or token issuer that has admitted it is "
+     "removed or replaced. Kafka keeps it. Listeners with tenants always close it, and those of controllers never."},
     {"muir.decoded.request.max.bytes", LONG, kNull, at_least(65536), MEDIUM, read_only, honoured,
      "How much memory the arrays of one request may use after decoding. Without a value it is a sixteenth of the "
      "memory that the process may have. Responses may use four times as much while they are built."},
@@ -98,6 +109,15 @@ constexpr ConfigKey kMuirKeys[] = {
     {"muir.encryption.key.refresh.ms", INT, "60000", at_least(100), LOW, read_only, honoured,
      "How often the broker reads the encryption keys that it uses again. A missing or wrong key is read at least every "
      "5 seconds."},
+    {"muir.encryption.transit.auth.method", STRING, "token", one_of("token,approle,kubernetes"), MEDIUM, read_only,
+     honoured, "How the broker gets its token for the transit engine. `token` reads it from a file."},
+    {"muir.encryption.transit.auth.path", STRING, kNull, any_value(), LOW, read_only, honoured,
+     "Where that method is enabled, below `/v1/` and with any namespace. The default is `auth/` and the method."},
+    {"muir.encryption.transit.auth.role", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
+     "The role id for `approle`, or the name of the role for `kubernetes`."},
+    {"muir.encryption.transit.auth.secret.file", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
+     "A file with the secret id for `approle`, or with the token of the service account for `kubernetes`, where the "
+     "default is that of the pod. It is read for each login."},
     {"muir.encryption.transit.ca.file", STRING, kNull, any_value(), LOW, read_only, honoured,
      "A PEM file with the authorities that may certify `muir.encryption.transit.url`, instead of the system's."},
     {"muir.encryption.transit.key.prefix", STRING, "muir-", any_value(), LOW, read_only, honoured,
@@ -181,6 +201,9 @@ constexpr ConfigKey kMuirKeys[] = {
      "Whether TLS listeners accept what Java 17 still accepts from old clients and private authorities: certificates "
      "and TLS 1.2 handshakes signed with SHA-1, RSA keys from 1024 bits, and key exchange by DHE. Without it SHA-1 and "
      "RSA keys below 2048 bits are refused."},
+    {"muir.ssl.crl.location", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
+     "A PEM file with lists of revoked client certificates, for the listeners that request certificates. It may have "
+     "the prefix of a listener. A changed file is read again like a trust store, and closes the revoked connections."},
     {"muir.ssl.files.check.interval.ms", LONG, "30000", at_least(0), MEDIUM, read_only, honoured,
      "How often the broker checks whether the files of `ssl.keystore.location` and `ssl.truststore.location` have "
      "changed, and reads them again if so. 0 reads them only when settings are altered, as Kafka does."},
@@ -196,8 +219,8 @@ constexpr ConfigKey kMuirKeys[] = {
     {"muir.tenants.audit.allowed", BOOLEAN, "false", any_value(), LOW, read_only, honoured,
      "Whether the audit files of tenants also have a line for each access that their ACLs allow."},
     {"muir.tenants.audit.dir", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
-     "The directory in which each tenant gets a file with its denials and logins. Each process needs its own, outside "
-     "of `log.dirs`. Without a value there are no such files."},
+     "The directory in which each tenant gets files with its changes, denials and logins. Each process needs its own, "
+     "outside of `log.dirs`. Without a value there are no such files."},
     {"muir.tenants.audit.file.max.bytes", LONG, "16777216", at_least(4096), LOW, read_only, honoured,
      "The size at which the audit file of a tenant is renamed, and a new one begins."},
     {"muir.tenants.audit.lines.per.second", INT, "100", between(1, 10000), LOW, read_only, honoured,
@@ -212,6 +235,8 @@ constexpr ConfigKey kMuirKeys[] = {
      "How often the broker stores the usage figures of its tenants. `max.stored.bytes` takes effect with these "
      "figures, "
      "and a crash loses those of the last interval."},
+    {"muir.tenants.usage.resolution.ms", LONG, "3600000", between(100, 86400000), LOW, read_only, honoured,
+     "The time between two readings in the history of usage. Give all brokers the same value."},
     {"muir.tiered.orphan.delay.ms", LONG, "86400000", at_least(0), LOW, read_only, honoured,
      "How long a broker waits before it deletes the remote segments of a topic that it has not seen since its start."},
     {"muir.tiered.url", STRING, kNull, any_value(), MEDIUM, read_only, honoured,

@@ -65,10 +65,11 @@ struct Write {
   std::int32_t index = 0;
   ErrorCode error = ErrorCode::NONE;
   QueuedAppend queued;
-  TenantUsage* usage = nullptr;  // Null without a tenant.
-  bool is_queued = false;        // Submitted to its partition, and not awaited yet.
-  bool ends_piece = false;       // Its shard yields to the event loop after it has queued this one.
-  bool is_delegated = false;     // Another shard uses the members above until Produce::delegated has ended.
+  TenantUsage* usage = nullptr;   // Null without a tenant.
+  bool has_new_producer = false;  // Only known if its tenant has little room.
+  bool is_queued = false;         // Submitted to its partition, and not awaited yet.
+  bool ends_piece = false;        // Its shard yields to the event loop after it has queued this one.
+  bool is_delegated = false;      // Another shard uses the members above until Produce::delegated has ended.
 };
 
 struct TopicWrites {
@@ -185,10 +186,9 @@ std::vector<Write*> without_error(Produce& produce) {
   return writes;
 }
 
-Task<void> reject_if_new_producer(Result<std::shared_ptr<Partition>> partition, Write& write) {
-  if (!partition || !has_new_producer((*partition)->log(), write.queued.append.records)) co_return;
-  write.error = ErrorCode::POLICY_VIOLATION;
-  write.queued.result.rejection.client_message = std::string(kNoRoomForProducers);
+Task<void> look_for_producer(Result<std::shared_ptr<Partition>> partition, Write& write) {
+  write.has_new_producer = partition && has_new_producer((*partition)->log(), write.queued.append.records);
+  co_return;
 }
 
 // Applies the tenant's budget of state to the admitted writes.
@@ -198,13 +198,25 @@ Task<void> admit_tenant(RequestContext& ctx, const Tenant& tenant, Produce& prod
   produce.may_delegate =
       writes.size() <= kUncountedWritesMax && has_room_for_producers(tenant, kUncountedWritesOfConnectionMax);
   if (produce.may_delegate || has_room_for_producers(tenant, writes.size())) co_return;
-  co_await fan_out(ctx.services().get<BrokerServices>().replicas, std::move(writes), reject_if_new_producer);
+  co_await fan_out(ctx.services().get<BrokerServices>().replicas, writes, look_for_producer);
+  std::erase_if(writes, [](const Write* write) { return !write->has_new_producer; });
+  if (writes.empty()) co_return;
+  const bool has_room = co_await wait_for_room_for_producers(ctx, writes.size(), produce.deadline);
+  CpuAccount::enter(payer_of(ctx.session().throttle));
+  if (has_room) co_return;
+  for (Write* write : writes) {
+    write->error = ErrorCode::POLICY_VIOLATION;
+    write->queued.result.rejection.client_message = std::string(kNoRoomForProducers);
+  }
 }
 
+// A batch whose leader has changed before its commit may be truncated, and the client sends it again.
 void count_appends(RequestContext& ctx, const Produce& produce) {
   for (const TopicWrites& topic : produce.topics) {
-    for (const Write& write : topic.writes)
+    for (const Write& write : topic.writes) {
+      if (write.error == ErrorCode::NOT_LEADER_OR_FOLLOWER || write.error == ErrorCode::KAFKA_STORAGE_ERROR) continue;
       count_append(ctx, write.queued.append.records.size(), write.queued.result.info);
+    }
   }
 }
 

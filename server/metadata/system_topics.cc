@@ -19,6 +19,22 @@ constexpr SystemSetting kSettingsOfTenants[] = {
     {"unclean.leader.election.enable", "false", kFixedSetting},
 };
 
+// The clocks of the brokers that write it may differ from that of its leader.
+constexpr SystemSetting kSettingsOfUsage[] = {
+    {"cleanup.policy", "delete", kFixedSetting},
+    {"compression.type", "uncompressed"},
+    {"max.message.bytes", "2097152", kFixedSetting},
+    {"message.timestamp.after.max.ms", "9223372036854775807", kFixedSetting},
+    {"message.timestamp.before.max.ms", "9223372036854775807", kFixedSetting},
+    {"message.timestamp.type", "CreateTime", kFixedSetting},
+    {"remote.storage.enable", "false", kAllowedSetting},
+    {"retention.bytes", "4294967296"},
+    {"retention.ms", "34560000000"},  // 400 days.
+    {"segment.bytes", "67108864"},
+    {"segment.ms", "604800000"},
+    {"unclean.leader.election.enable", "false", kFixedSetting},
+};
+
 constexpr SystemSetting kSettingsOfTiering[] = {
     {"cleanup.policy", "delete", kFixedSetting},
     {"remote.storage.enable", "false", kFixedSetting},
@@ -48,6 +64,12 @@ constexpr SystemTopic kSystemTopics[] = {
      .is_for_brokers_only = true,
      .content = "all tenants",
      .settings = kSettingsOfTenants},
+    {.name = "__muir_usage",
+     .owner = SystemTopic::Owner::tenants,
+     .is_for_brokers_only = true,
+     .is_compacted = false,
+     .content = "the usage for bills",
+     .settings = kSettingsOfUsage},
     {.name = "__remote_log_metadata",
      .owner = SystemTopic::Owner::tiering,
      .is_compacted = false,

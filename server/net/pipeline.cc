@@ -4,10 +4,13 @@
 #include <optional>
 
 #include "server/errors/handler_errc.h"
+#include "server/metadata/metadata_cache.h"
+#include "server/request/client_proof.h"
 #include "server/request/enveloped_session.h"
 #include "server/request/login/sasl_authentication.h"
 #include "server/request/login/sasl_session.h"
 #include "server/request/proxy_session.h"
+#include "server/request/request_audit.h"
 #include "server/request/request_measures.h"
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
@@ -106,6 +109,15 @@ void attend_quotas(RequestContext& context) {
   CpuAccount::enter(payer_of(session.throttle));
 }
 
+// The AccessWatch closes such a connection within its interval, which would be enough to create a new credential.
+bool acts_after_removal(RequestContext& context) {
+  const Session& session = context.session();
+  if (session.proof == nullptr) return false;
+  if (!changes_metadata(context.api_key) && context.api_key != wire::ApiKey::CREATE_DELEGATION_TOKEN) return false;
+  return ends_with_credentials(session, closes_on_removal(context.services())) &&
+         !removed_from_cluster(*context.services().metadata.image(), session).empty();
+}
+
 // Makes the client, or the broker that has forwarded its request, send the request again.
 Error abandon(Session& session) {
   if (session.is_forwarded) static_cast<EnvelopedSession&>(session).must_be_sent_again = true;
@@ -125,7 +137,10 @@ Task<Result<EncodedResponse>> finish_request(std::unique_ptr<Request> request, P
 Task<Result<EncodedResponse>> count_response(RequestContext& context, PendingResponse finish) {
   auto response = co_await finish;
   TenantMeter& meter = context.session().throttle->tenant_share()->meter();
-  if (response && fetches_records(context.api_key)) meter.count_fetched(response->writer.size());
+  if (!response || !fetches_records(context.api_key)) co_return response;
+  meter.count_fetched(response->writer.size());
+  if (context.session().is_closed) co_return response;
+  for (const storage::FileSlice& batches : response->slices) meter.count_read(batches.size_bytes);
   co_return response;
 }
 
@@ -163,7 +178,8 @@ Admission admit(const ApiTable& apis, const Session& session, ByteView frame) {
   return {api, {}};
 }
 
-Task<Result<PendingResponse>> begin_request(Services& services, Session& session, Frame frame) {
+Task<Result<PendingResponse>> begin_request(Services& services, Session& session, Frame frame,
+                                            const AllConnections* connections) {
   if (services.tenants != nullptr) {
     if (const std::string_view why = attend_tenant(services, session); !why.empty())
       co_return refuse_client(session, why);
@@ -202,10 +218,17 @@ Task<Result<PendingResponse>> begin_request(Services& services, Session& session
   } else if (session.is_authenticated) {
     attend_quotas(request->context);
   }
+  if (acts_after_removal(request->context)) co_return refuse(session, "the client's credential was removed", target);
+  if (connections != nullptr && is_connection_call(request->context, *body)) {
+    PendingResponse call = serve_connection_call(request->context, *body, *connections);
+    if (has_changes_to_audit(request->context)) call = audit_changes(request->context, *body, std::move(call));
+    co_return finish_request(std::move(request), std::move(call));
+  }
   auto begun = co_await api->begin(request->context, *body);
   if (!begun && is_reported(begun.error())) co_return begun.error();
   if (!begun) co_return refuse(session, begun.error().message(), target);
   if (is_abandoned(request->context)) co_return abandon(session);  // No later Produce may append before this one.
+  if (has_changes_to_audit(request->context)) *begun = audit_changes(request->context, *body, std::move(*begun));
   if (is_of_tenant && api->key != wire::ApiKey::PRODUCE) *begun = count_response(request->context, std::move(*begun));
   co_return finish_request(std::move(request), std::move(*begun));
 }

@@ -37,9 +37,11 @@ ConfigResult<std::unique_ptr<BrokerTenants>> BrokerTenants::open(SharedServer& s
 BrokerTenants::BrokerTenants(SharedServer& shared, Services& services, std::vector<TenantChange> configured)
     : shared_(shared),
       apis_(tenant_apis(services.apis)),
-      cache_(shared.shards.size(), tenant_listeners(*shared.config)),
+      cache_(shared.shards.size(), tenant_listeners(*shared.config),
+             std::chrono::milliseconds(shared.config->number("muir.tenants.usage.interval.ms"))),
       store_({*shared.config, shared.publisher, services.get<BrokerServices>().replicas, cache_, shared.pool},
-             dialer_for(shared)) {
+             dialer_for(shared)),
+      addresses_(services, [&shared](const std::string& listener) { return shared.tls.get()->of(listener); }) {
   services.tenants = &cache_;
   services.tenant_apis = &apis_;
   services.groups.add(store_);
@@ -49,14 +51,22 @@ BrokerTenants::BrokerTenants(SharedServer& shared, Services& services, std::vect
   broker.shares.coordinator->serve_tenants(cache_);
   broker.shares.dead_letters->serve_tenants(cache_);
   broker.replica_manager.cleaner().serve_tenants(cache_);
+  history_.emplace(services, dialer_for(shared));
   upkeep_.emplace(services, std::move(configured));
 }
 
 Task<void> BrokerTenants::start() {
   upkeep_->start();
+  watching_.spawn("check the addresses of tenants", addresses_.run());
   const bool is_alone = shared_.publisher.published()->cluster.brokers().size() == 1 &&
                         shared_.config->offsets_topic_replication_factor == 1;
   if (is_alone) co_await upkeep_->until_ready(kLoadingPatience);
+}
+
+Task<void> BrokerTenants::stop() {
+  addresses_.stop();
+  co_await upkeep_->stop();
+  co_await watching_.close();
 }
 
 }  // namespace muir::server

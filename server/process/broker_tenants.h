@@ -4,7 +4,9 @@
 #include <optional>
 #include <vector>
 
+#include "server/broker/tenants/address_watch.h"
 #include "server/broker/tenants/tenant_upkeep.h"
+#include "server/broker/tenants/usage_history.h"
 #include "server/process/shared_server.h"
 #include "server/request/api_table.h"
 #include "server/request/services.h"
@@ -19,10 +21,11 @@ class BrokerTenants {
   // before the shards run.  Both arguments outlive the result.
   static ConfigResult<std::unique_ptr<BrokerTenants>> open(SharedServer& shared, Services& services);
 
-  // Both run on the first shard, while the broker is a member of the cluster.  The only broker of a cluster returns
+  // These run on the first shard, while the broker is a member of the cluster.  The only broker of a cluster returns
   // from start() when it can serve its tenants.  Several brokers need each other's listeners for that.
   Task<void> start();
-  Task<void> stop() { return upkeep_->stop(); }
+  Task<void> begin_stop() { return upkeep_->begin_stop(); }
+  Task<void> stop();  // After the last client has left.
 
  private:
   BrokerTenants(SharedServer& shared, Services& services, std::vector<TenantChange> configured);
@@ -31,7 +34,10 @@ class BrokerTenants {
   const ApiTable apis_;
   TenantCache cache_;
   TenantStore store_;
+  std::optional<UsageHistory> history_;
   std::optional<TenantUpkeep> upkeep_;
+  AddressWatch addresses_;
+  TaskGroup watching_;
 };
 
 }  // namespace muir::server

@@ -323,13 +323,14 @@ Task<void> Node::reconfigure(DynamicBrokerConfig::ConfigPtr config) {
 // need until now.
 Task<void> Node::stop_roles() {
   membership_.stop();
-  if (tenants_) co_await tenants_->stop();
+  if (tenants_) co_await tenants_->begin_stop();
   const bool has_others = shared_.publisher.published()->cluster.brokers().size() > 1;
   if (broker_ && has_others) co_await broker_->hand_over();
   if (remote_authorizer_) remote_authorizer_->stop();
   co_await listeners_.begin_draining();
   if (broker_) co_await broker_->stop_coordinators();
   co_await listeners_.stop(Kind::broker);
+  if (tenants_) co_await tenants_->stop();
   if (broker_ && !has_others) co_await broker_->hand_over();
   if (broker_) {
     co_await broker_->stop();

@@ -72,6 +72,7 @@ int start_and_serve_proxy(const ProxyArguments& arguments) {
   notify("READY=1");
   Reloader reloader(file, proxy);
   for (;;) {
+    proxy.check_addresses();
     const int signal = next_signal(signals, proxy.settings().reload_interval);
     if (signal == SIGTERM || signal == SIGINT) break;
     if (signal == SIGHUP) reloader.reload();

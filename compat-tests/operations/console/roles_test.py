@@ -13,6 +13,7 @@ from harness.tenants.described_client import OPERATIONS, DescribedClient, rule
 from operations.console.routes import CHANGES, ROUTES
 
 USERS = "old=secret\rroot:admin=secret\r\n# Support\rvera : Viewer = secret\nprometheus:metrics=secret\rquoted=\"hunter2\""
+USERS += "\nbill:billing=secret"
 SCRAM = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-256\n"
 USERS_KEY, LOGIN_KEY = "muir.admin.users.file", "muir.admin.console.login.config"
 
@@ -63,6 +64,17 @@ class Roles(unittest.TestCase):
                     self.assertEqual((response.status, b"The role" in body), (403, True), (user, method, path, body))
                 else:
                     self.assertIn(response.status, (200, 400, 404, 409), (user, method, path, body))
+
+    def test_the_role_billing_reads_only_usage(self) -> None:
+        self.admin.must("PUT", "tenants/billed", {"settings": {"max.topics": 3}})
+        client, allowed = self.login("bill"), {("GET", "usage"), ("GET", "tenants/*/usage")}
+        for method, path in sorted({*ROUTES, *OPERATIONS, ("POST", "usage"), ("GET", "topics/usage"), ("GET", "tenants/usage")}):
+            response, body = client.exchange(method, "/api/v1/" + path.replace("*", "billed"), None if method == "GET" else b"{}")
+            self.assertEqual(response.status, 200 if (method, path) in allowed else 403, (method, path, body))
+            self.assertNotIn(b"max.topics", body)
+        self.assertEqual((client.status("/metrics"), client.status("/"), client.status("/metrics/v1/usage")), (403, 403, 403))
+        self.assertIn("billed", [one["name"] for one in client.get("usage")["tenants"]])
+        self.assertEqual(client.call("GET", "tenants/-/usage", name="@problems")[0], 404)
 
     def test_a_viewer_reads_records_but_not_the_credentials_of_tenants(self) -> None:
         viewer = self.login("vera")
@@ -118,7 +130,7 @@ class Roles(unittest.TestCase):
 
     def test_quotes_stay_in_a_password_with_a_warning(self) -> None:
         self.assertEqual(self.login("quoted", '"hunter2"').status(), 200)
-        eventually("the line is named", lambda: "line 6 has quotes" in self.node.broker.log.read_text())
+        eventually("the line is named", lambda: "line 7 has quotes" in self.node.broker.log.read_text())
         self.assertNotIn("hunter2", self.node.broker.log.read_text())
 
     def test_a_wrong_file_stops_the_start(self) -> None:

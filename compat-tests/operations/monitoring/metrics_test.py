@@ -32,7 +32,8 @@ LEFT_OUT = {"kafka_server_kafkaserver_yammer_metrics_count", "kafka_server_contr
 SECTION = (r"kafka_server_(socket_server|[a-z]+_coordinator|node)_metrics_|kafka_coordinator_[a-z]+_[a-z]+_|kafka_(topic|consumergroup)_"
            r"|kafka_[a-z]+_[a-z]+_|muir_(tenant|proxy_link|proxy_upstream|transaction_coordinator)_|[a-z]+_")
 # A single node without TLS has no series of these.  cluster_test.py and connections_test.py check their labels.
-UNSEEN_LABELS = {"kafka_server_fetcherlagmetrics_": {"clientId", "topic", "partition"}, "muir_encryption_": {"tenant"},
+UNSEEN_LABELS = {"muir_tenant_certificate_": {"tenant", "use"},
+                 "kafka_server_fetcherlagmetrics_": {"clientId", "topic", "partition"}, "muir_encryption_": {"tenant"},
                  "kafka_server_fetcherstats_": {"clientId", "brokerHost", "brokerPort"},
                  "muir_certificate_": {"listener", "use", "subject"}}
 

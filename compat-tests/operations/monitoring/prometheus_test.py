@@ -204,7 +204,7 @@ def run(folder: pathlib.Path, small_disk: pathlib.Path) -> None:
     cluster.node(1).settings |= {"muir.encryption.key.dir": str(folder / "keys"), "muir.encryption.key.refresh.ms": "200"}
     proxy = Proxy(folder / "proxy", cluster.node(3).address, {
         "muir.admin.listener": ports[3], "ssl.keystore.type": "PEM", "ssl.keystore.location": write_certificate(folder, 90),
-        "muir.ssl.files.check.interval.ms": 200}, {"PLAINTEXT": "PLAINTEXT", "TLS": "SSL"})
+        "muir.ssl.files.check.interval.ms": 200, "muir.tenants.listeners": "TLS"}, {"PLAINTEXT": "PLAINTEXT", "TLS": "SSL"})
     with proxy, cluster, contextlib.closing(Prometheus(folder, ports, small_disk)) as prometheus:
         prepare(cluster)
         check_dashboard(prometheus)
@@ -213,6 +213,10 @@ def run(folder: pathlib.Path, small_disk: pathlib.Path) -> None:
         rebalance_often(cluster, prometheus)
         remove_key(cluster, prometheus, folder / "keys" / "acme.key")
         prometheus.expect("CertificateExpiresSoon")
+        ending = " ".join((folder / "store.pem").read_text().split())
+        proxy.reload({**proxy.settings, "muir.tenant.shop.secret": "0123456789abcdef", "muir.tenant.shop.ssl.truststore.certificates":
+                      re.findall("-+BEGIN CERTIFICATE.*?END CERTIFICATE-+", ending)[0]})
+        prometheus.expect("TenantCertificateExpiresSoon")
         inject_faults(cluster, prometheus, proxy, small_disk, spare)
         assert prometheus.fired == set(re.findall(r"alert: (?!Link)(\w+)", (FILES / "alerts.yml").read_text())), prometheus.fired
         eventually("the node says so", lambda: get(f"http://127.0.0.1:{ports[2]}/healthz") == (503, "a log directory is offline\n"))

@@ -53,9 +53,10 @@ class SystemTopics(TieredCase):
 
     def test_the_tenants(self) -> None:
         self.new_broker().format()
-        host = Host(self.brokers[0])
+        host = Host(self.brokers[0], **{"muir.tenants.usage.resolution.ms": "86400000"})
         host.broker.start()
         host.create("acme", "listeners=ONE")
+        host.tenant("usage")  # It waits for the first round of readings, which appends notes.
         self.assert_guarded(host.broker.address, TENANTS, {"delete.retention.ms": "1", "max.message.bytes": "100"})
         self.assertEqual(errors_in(self.topic(TENANTS).admin.call("Produce", 12, **produce(TENANTS))), {"INVALID_TOPIC_EXCEPTION"})
         end = self.topic(TENANTS).offset(tiering.LATEST)

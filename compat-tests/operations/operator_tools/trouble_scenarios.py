@@ -24,6 +24,7 @@ from harness.s3_mock import METHODS, S3Mock
 from harness.schema_client import Client, errors_in
 from harness.security.authorization_server import AuthorizationServer, Request, Response
 from harness.security.logins import OAUTH_LOGIN_HANDLER, OAUTH_MODULE, OAUTH_VALIDATOR
+from harness.security.transit_server import TransitServer
 from harness.tenants.hosting import Host
 from harness.tiered_case import KEEPS_LOCAL, TieredCase
 
@@ -235,6 +236,13 @@ def later_key_read(play: Play) -> None:
         play.appear(broker)
 
 
+def transit_server(play: Play) -> None:
+    server = play.enterContext(TransitServer(play.folder / "transit"))
+    server.start()
+    with server.pause() if play.hangs else server.seal():
+        play.appear(play.nodes(1, server.settings)[0])
+
+
 def wrapped_keys_file(play: Play) -> None:
     broker, key = play.broker_with_key()
     play.topic("acme_aes_orders").create(LOCAL).fill(1)
@@ -296,16 +304,24 @@ def tiered_store(play: Play) -> None:
 
 
 def leader_of_system_topics(play: Play) -> None:
-    first, second = play.nodes(2, tiering.file_store(play.root), has_tenants=True)
+    first, second = play.nodes(2, tiering.file_store(play.root) | {"muir.tenants.usage.resolution.ms": "2000"}, has_tenants=True)
     play.topic().create().fill_store(2)
     transaction = tiering.Transaction(play.topic("far").create(LOCAL, [[2]]), "writer").send()
     play.topic("__transaction_state").reassign([1])
     play.topic("__muir_tenants").reassign([2])
+    play.topic("__muir_usage").reassign([2])
     for partition in range(3):
         play.topic(tiering.METADATA_TOPIC).reassign([2], partition)
     with play.absent(second):
         play.topic().admin.until(lambda response: not errors_in(response), "EndTxn", 3, committed=True, **transaction.identity)
         play.appear(first)
+
+
+def advertised_host(play: Play) -> None:
+    first, _ = play.nodes(2, has_tenants=True)
+    play.hosts[0].create("acme", "server.names=acme.example.com")
+    play.appear(first)
+    play.hosts[0].tenant("alter", "acme", "--set", "advertised.host={node}-acme.example.com")
 
 
 def intact_replica(play: Play) -> None:
@@ -337,7 +353,8 @@ def link_source(play: Play) -> None:
 
 SCENARIOS = [
     Scenario(follower_write, {"replication", "full-disk"}, [FAILS]),
-    Scenario(leader_of_system_topics, {"tenants", "tiered-metadata", "transaction-markers"}),
+    Scenario(leader_of_system_topics, {"tenants", "tiered-metadata", "transaction-markers", "usage-history"}),
+    Scenario(advertised_host, {"tenant-address"}, [FAILS]),
     Scenario(intact_replica, {"log-gap", "damaged-records"}),
     Scenario(token_endpoint, {"oauth-token", "cruise-control"}),
     Scenario(jwks_endpoint, {"issuer-keys", "cruise-control"}),
@@ -351,7 +368,8 @@ SCENARIOS = [
     Scenario(snapshot_directory, {"metadata-snapshot"}),
     Scenario(first_key_read, {"encryption-key"}),
     Scenario(later_key_read, {"key-source"}),
+    Scenario(transit_server, {"transit-token"}),
     Scenario(wrapped_keys_file, {"key-rotation"}),
 ]
 # These are the errors of calls that have returned.  hanging_disk_test.py has calls that hang.
-CANNOT_HANG = ["full-disk", "log-dir"]
+CANNOT_HANG = ["full-disk", "log-dir", "tenant-address"]

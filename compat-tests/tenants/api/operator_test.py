@@ -87,10 +87,11 @@ class Operator(unittest.TestCase):
             first, *others = pool.map(lambda _: self.put("same", {"max.topics": 5, "show.racks": True}, state="suspended"), range(4))
         self.assertEqual([*others, self.api.must("PUT", "tenants/same", first)], [first] * 4)
         replaced = self.put("same", {"weight": "2"})
-        self.assertEqual(replaced["settings"], {"weight": "2", "prefix": "same__", "cluster.id": first["settings"]["cluster.id"]})
+        self.assertEqual(replaced["settings"], {"weight": "2", "prefix": "same__", "cluster.id": first["settings"]["cluster.id"],
+                                                "broker.1.host": "127.0.0.1", "broker.all.hosts": "127.0.0.1"})
         self.assertEqual(replaced["state"], "suspended")
         changed = self.api.must("PATCH", "tenants/same", {"settings": {"weight": None, "max.topics": 1}})
-        self.assertEqual(changed["settings"].keys(), {"max.topics", "prefix", "cluster.id"})
+        self.assertEqual(changed["settings"].keys(), {"max.topics", "prefix", "cluster.id", "broker.1.host", "broker.all.hosts"})
 
     def test_lists_have_pages(self) -> None:
         for name in ("zz-a", "zz-b", "zz-c"):
@@ -155,7 +156,7 @@ class Operator(unittest.TestCase):
 
     def test_a_private_key_comes_from_a_file_and_stays_hidden(self) -> None:
         maker = CertificateMaker(self.node.directory)
-        maker.make("own", "/CN=own")
+        maker.make("own", "/CN=own.test")
         self.host.tenant("create", "own", "--set", "server.names=own.test", "--set-file", f"ssl.keystore.key={maker.path('own', 'key')}",
                          "--set-file", f"ssl.keystore.certificate.chain={maker.path('own')}")
         self.assertEqual(self.host.describe("own")["ssl.keystore.certificate.chain"].split(), maker.path("own").read_text().split())

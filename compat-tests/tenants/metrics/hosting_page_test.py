@@ -17,17 +17,12 @@ class HostingPage(ManualPage):
             done = self.shell(command)
             self.assertRegex(done.stdout + done.stderr, r"\A" + ".*".join(map(re.escape, shown.split("..."))) + r"\Z")
 
-    def bill(self, name: str) -> list[int]:
-        """Returns the bytes of traffic and the stored bytes."""
-        return [int(number) for number in re.findall(r"(\d+) bytes", self.must(f"sh bill.sh {name}"))]
+    def check_bills(self) -> None:
+        def traffic() -> list[int]:
+            return [int(number) for number in re.findall(r"(\d+) bytes", self.must("sh bills.sh 2020-01-01 2100-01-01"))]
 
-    def check_bills(self, name: str) -> None:
-        def has_usage() -> bool:
-            (self.folder / f"{name}.billed").unlink()
-            return all(self.bill(name))
-
-        eventually("a first bill has traffic and storage", has_usage, pause=0.5)
-        eventually("no traffic is billed twice", lambda: self.bill(name)[0] == 0)
+        wanted = [2 * (68 + len(f"an order of {name}")) for name in ("acme", "zenith")]
+        eventually(lambda: f"one batch is written and read, not {traffic()}", lambda: traffic() == wanted, pause=0.5)
 
     def test_two_customers_get_certificates_limits_and_bills(self) -> None:
         install, *blocks = code_blocks((ROOT / "docs" / "start" / "hosting.md").read_text(encoding="utf-8"))
@@ -39,8 +34,7 @@ class HostingPage(ManualPage):
                 self.check_transcript(block)
             else:
                 self.must(block)
-        self.check_bills("acme")
-        self.check_bills("zenith")
+        self.check_bills()
         consume = re.findall(r"muir consume .*", "".join(blocks))[0]
         self.assertIn("certificate", self.shell(consume.replace("acme.properties", "zenith.properties")).stderr)
 

@@ -65,6 +65,7 @@ class TenantMetrics(unittest.TestCase):
         (cls.folder / "users").write_text(f"host={PASSWORD}\n")
         cluster, cls.ports = Cluster(cls.folder, kinds=("muir",) * 2, roles=("broker,controller", "broker")), free_ports(2)
         cls.hosts = [Host(node, **SETTINGS, **cls.admin_settings(port)) for node, port in zip(cluster.nodes, cls.ports, strict=True)]
+        cls.hosts[0].add_listener_for_names()
         cls.enterClassContext(cluster)
         host = cls.hosts[0]
         host.create("acme", "listeners=ONE", "super.users=User:ANONYMOUS;User:admin", "max.topics=7")
@@ -108,7 +109,7 @@ class TenantMetrics(unittest.TestCase):
             billed, nodes = self.hosts[0].describe("acme"), [scrape(port) for port in self.ports]
             found = {name.removesuffix("_total").replace("_", "."): sum(one.total(f"muir_tenant_{name}", tenant="acme") for one in nodes)
                      for name in ("requests_total", "produced_bytes_total", "fetched_bytes_total", "written_bytes_total",
-                                  "mutations_total", "connections", "state_bytes", "stored_bytes")}
+                                  "read_bytes_total", "mutations_total", "connections", "state_bytes", "stored_bytes")}
             whole = [(key, one.total("muir_tenant_cluster_" + key.replace(".", "_"), tenant="acme"))
                      for one in nodes for key in ("stored.bytes", "topics", "partitions")]
             return [key for key, value in [*found.items(), *whole] if not 0 < value == int(billed[f"usage.{key}"])]
@@ -121,7 +122,7 @@ class TenantMetrics(unittest.TestCase):
         metrics = scrape(self.ports[0])
         self.assertEqual(metrics.value("muir_tenant_limit", tenant="acme", limit="max.topics"), 7)
         self.assertEqual(metrics.value("muir_tenant_state", tenant="idle", state="suspended"), 1)
-        self.assertEqual(metrics.text.count('tenant="idle"'), 16)
+        self.assertEqual(metrics.text.count('tenant="idle"'), 17)
         self.hosts[0].tenant("delete", "idle", "--yes")
         eventually("its series end", lambda: "idle" not in values_of(scrape(self.ports[0]), "tenant"))
 
@@ -164,7 +165,7 @@ class TenantMetrics(unittest.TestCase):
 
     def test_only_its_own_users_with_the_permission_get_the_client_quotas_of_a_tenant(self) -> None:
         host, name = self.hosts[0], "kafka_server_produce_byte_rate"
-        host.create("metered", "principals=User:a b*", "super.users=User:admin;User:a b*")
+        host.create("metered", "principals=User:a b*", "server.names=metered.test", "super.users=User:admin;User:a b*")
         host.tenant("alter", "metered", *(f"--user={user}:{PASSWORD}" for user in ("admin", "reader")))
         muir("user", "set", "a b*", "-b", host.broker.address, given=f"{PASSWORD}\n")
         client = host.client("LOGIN")
@@ -179,8 +180,8 @@ class TenantMetrics(unittest.TestCase):
 
     def test_a_tenant_in_a_loop_is_limited_and_charged(self) -> None:
         port = self.ports[0]
-        self.hosts[0].tenant("create", "eager", f"--user=admin:{PASSWORD}")
-        self.hosts[0].tenant("create", "patient", f"--user=admin:{PASSWORD}")
+        self.hosts[0].tenant("create", "eager", "--set=server.names=eager.test", f"--user=admin:{PASSWORD}")
+        self.hosts[0].tenant("create", "patient", "--set=server.names=patient.test", f"--user=admin:{PASSWORD}")
         eventually("it is limited", lambda: request(port, "admin@eager")[0] == TOO_MANY_REQUESTS, pause=0)
         self.assertEqual([request(port, user)[0] for user in ("admin@patient", "host")], [200, 200])
         self.assertGreater(scrape(port, "admin@eager").total("muir_tenant_cpu_seconds_total"), 0)

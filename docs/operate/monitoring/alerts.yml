@@ -132,6 +132,13 @@ groups:
         annotations:
           summary: The certificate {{ $labels.subject }} of {{ $labels.instance }} expires within two weeks.
           description: Replace the key store of the listener {{ $labels.listener }}. No restart is needed.
+      - alert: TenantCertificateExpiresSoon
+        expr: min by (tenant, use) (muir_tenant_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: A {{ $labels.use }} certificate of the tenant {{ $labels.tenant }} expires within two weeks.
+          description: Replace its ssl.keystore.certificate.chain or ssl.truststore.certificates. No restart is needed.
       - alert: ProxyUpstreamFailing
         expr: increase(muir_proxy_upstream_failures_total[2m]) > 0
         for: 5m

@@ -9,7 +9,9 @@
 #include "server/admin/console/api_call.h"
 #include "server/admin/console/console_dialer.h"
 #include "server/admin/console/web_files.h"
+#include "server/admin/http/login_watch.h"
 #include "server/config/config_text.h"
+#include "server/config/console_client_id.h"
 #include "server/config/settings_file.h"
 #include "server/metadata/internal_topics.h"
 #include "server/runtime/log.h"
@@ -151,16 +153,21 @@ HttpResponse call_route(const ConsoleSettings& settings, const HttpRequest& requ
   ApiArguments arguments(std::move(*values));
   if (settings.security && settings.security->stores() && !settings.detour)
     settings.security->stores()->follow_files("console");
-  const ConsoleDialer own_dialer(settings.security, settings.detour);
+  const ConsoleDialer own_dialer(settings.security, settings.detour,
+                                 ConsoleUser{request.user, request.peer}.client_id());
   const Dialer& dialer = own_dialer.get();
+  const auto interrupts = request.login == nullptr ? nullptr : request.login->on_end([&dialer] { dialer.interrupt(); });
   operations::ClusterConnection cluster(settings.bootstrap_servers, dialer,
                                         {.timeout = kRetryMax, .tenant = tenant_in_path(request, route)});
   ApiCall call{settings, dialer, cluster, name, arguments};
   const auto result = route.handle(call);
+  if (result && settings.on_read && route.only_reads &&
+      (route.path == "topics/*/messages" || route.path == "topics/*/search"))
+    settings.on_read(request, name);
   return result ? json_response(call.status, *result) : error_response(result.error());
 }
 
-// Unless the user is one of Kafka, the brokers see only the console's principal, and only this log line names the user.
+// The audit log of a broker takes the user from the client id.  This line confirms it, and also has rejected changes.
 HttpResponse call_write_route(const ConsoleSettings& settings, const HttpRequest& request, const ApiRoute& route,
                               std::string& name) {
   if (!settings.is_writable) return error_response(kForbidden, kReadOnly);
@@ -204,7 +211,8 @@ HttpResponse respond_with_file(const HttpRequest& request, std::string_view name
 HttpResponse handle_api(const ConsoleSettings& settings, const HttpRequest& request, Segments path) {
   if (match("console", path)) return describe_console(settings, request);
   if (match("openapi.json", path)) return respond_with_file(request, path.front());
-  if (!settings.tenant.empty() && !path.empty() && (path.front() == "tenants" || path.front() == "links"))
+  if (!settings.tenant.empty() && !path.empty() &&
+      (path.front() == "tenants" || path.front() == "usage" || path.front() == "links"))
     return error_response(kForbidden, "Only the operator manages " + path.front() + ".");
   const std::string_view method = is_read(request) ? "GET" : std::string_view(request.method);
   std::vector<std::string> allowed;

@@ -54,6 +54,7 @@ std::set<std::string> principals_in(std::string_view list) {
 ConfigResult<> read_principals(const ConfigMap& settings, AdminSettings& admin) {
   for (const auto& [key, role] : {std::pair("muir.admin.principals", AdminRole::admin),
                                   std::pair("muir.admin.viewer.principals", AdminRole::viewer),
+                                  std::pair("muir.admin.billing.principals", AdminRole::billing),
                                   std::pair("muir.admin.metrics.principals", AdminRole::metrics)}) {
     for (const std::string& principal : principals_in(setting_or(settings, key))) {
       if (!admin.has_tls)
@@ -61,6 +62,18 @@ ConfigResult<> read_principals(const ConfigMap& settings, AdminSettings& admin) 
             fmt::format("{} names client certificates, so {} must begin with https://", key, kListenerKey));
       if (!admin.principals.emplace(principal, role).second)
         return invalid_config(fmt::format("{} gives {} a second role: list it only once", key, principal));
+    }
+  }
+  return {};
+}
+
+ConfigResult<> read_intermediaries(const ConfigMap& settings, AdminSettings& admin) {
+  for (const auto& [key, networks] : {std::pair("muir.admin.reverse.proxies", &admin.reverse_proxies),
+                                      std::pair("muir.admin.load.balancers", &admin.load_balancers)}) {
+    for (const std::string& text : split_list(setting_or(settings, key))) {
+      const auto network = IpNetwork::parse(text);
+      if (!network) return invalid_value(key, text, "Expected an IP address, or a network such as 192.0.2.0/24");
+      networks->push_back(*network);
     }
   }
   return {};
@@ -84,6 +97,7 @@ ConfigResult<std::optional<AdminSettings>> AdminSettings::from(const ConfigMap& 
   admin.users_file = setting_or(settings, "muir.admin.users.file");
   admin.login_config = setting_or(settings, "muir.admin.console.login.config");
   if (auto read = read_principals(settings, admin); !read) return read.error();
+  if (auto read = read_intermediaries(settings, admin); !read) return read.error();
   admin.admits_tenants = is_enabled_in(settings, "muir.admin.tenants.enable");
   if (admin.admits_tenants && !admin.authenticates())
     return invalid_config(

@@ -58,9 +58,16 @@ std::optional<HttpResponse> check_site(const ReceivedRequest& received) {
 }
 
 std::optional<AdminRole> role_named(std::string_view text) {
-  for (const AdminRole role : {AdminRole::metrics, AdminRole::viewer, AdminRole::admin})
+  for (const AdminRole role : {AdminRole::metrics, AdminRole::billing, AdminRole::viewer, AdminRole::admin})
     if (to_lower(trim(text)) == role_name(role)) return role;
   return std::nullopt;
+}
+
+bool reads_usage(const HttpRequest& request) {
+  const std::vector<std::string>& path = request.path;
+  const bool has_place = path.size() == 3 || (path.size() == 5 && path[2] == "tenants");
+  return (request.method == "GET" || request.method == "HEAD") && has_place && path[0] == "api" && path[1] == "v1" &&
+         path.back() == "usage";
 }
 
 // Returns why a user would probably type a name or a password differently than the file has it, or an empty string.
@@ -125,7 +132,8 @@ ConfigResult<> AdminUsers::add(std::string_view line, int number) {
     return invalid_config(fmt::format("line {} is not NAME=PASSWORD or NAME:ROLE=PASSWORD", number));
   const auto role = colon == std::string_view::npos ? AdminRole::admin : role_named(user.substr(colon + 1));
   if (!role)
-    return invalid_config(fmt::format("line {} must have the role metrics, viewer or admin after the colon", number));
+    return invalid_config(
+        fmt::format("line {} must have the role metrics, billing, viewer or admin after the colon", number));
   if (!users_.emplace(name, User{digest_of(password), *role}).second)
     return invalid_config(fmt::format("line {} repeats a user", number));
   for (const std::string_view doubt : {doubt_about(name), doubt_about(password)})
@@ -173,6 +181,8 @@ std::optional<HttpResponse> admit(ReceivedRequest& received, const AdminSettings
   }
   if (received.request.role == AdminRole::metrics && !received.request.is_scrape())
     return refusal(403, "The role metrics may read only /metrics. The console needs the role viewer or admin.");
+  if (received.request.role == AdminRole::billing && !reads_usage(received.request))
+    return refusal(403, "The role billing may read only /api/v1/usage and /api/v1/tenants/NAME/usage.");
   return check_write(received);
 }
 

@@ -2,14 +2,13 @@
 
 #include <algorithm>
 #include <chrono>
-#include <ctime>
 #include <map>
-#include <optional>
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
 #include "auth/tls/distinguished_name.h"
+#include "auth/tls/subject_names.h"
 #include "server/net/current_tls.h"
 #include "server/proxy/route_maker.h"
 #include "server/transport/client_stores.h"
@@ -19,16 +18,9 @@ namespace {
 
 using Expiries = std::map<Labels, std::chrono::sys_seconds>;
 
-std::optional<std::chrono::sys_seconds> expiry_of(const X509* certificate) {
-  std::tm time{};
-  if (::ASN1_TIME_to_tm(::X509_get0_notAfter(certificate), &time) != 1) return std::nullopt;
-  const std::chrono::sys_days day = std::chrono::year(1900 + time.tm_year) / (1 + time.tm_mon) / time.tm_mday;
-  return day + std::chrono::hours(time.tm_hour) + std::chrono::minutes(time.tm_min) + std::chrono::seconds(time.tm_sec);
-}
-
 // The certificates of an RSA key and an EC key may have the same subject.  The earlier time counts.
 void add_certificate(const X509* certificate, const Labels& labels, Expiries& expiries) {
-  const auto expiry = expiry_of(certificate);
+  const auto expiry = auth::expiry_of(certificate);
   if (!expiry) return;
   const std::string subject = auth::distinguished_name(::X509_get_subject_name(certificate));
   auto& earliest = expiries.try_emplace(labels.with("subject", subject), *expiry).first->second;

@@ -10,6 +10,8 @@
 #include "server/tenancy/tenant/key_statuses.h"
 #include "server/tenancy/tenant/owned_topics.h"
 #include "server/tenancy/tenant/state_budget.h"
+#include "server/tenancy/tenant/tenant_certificates.h"
+#include "server/tenancy/tenant/tenant_security.h"
 
 namespace muir::server {
 namespace {
@@ -34,6 +36,8 @@ void write_usage(Exposition& out, const TenantRows& rows, bool is_broker) {
   if (!is_broker) return;
   write("muir_tenant_written_bytes_total", "Bytes of produced batches as the leader has stored them.",
         &TenantUsage::written_bytes);
+  write("muir_tenant_read_bytes_total", "Bytes of the batches in Fetch and ShareFetch responses.",
+        &TenantUsage::read_bytes);
   write("muir_tenant_state_bytes", "Memory on this broker that max.state.bytes limits.", &TenantUsage::state_bytes);
   write("muir_tenant_remote_bytes", "Bytes in the tiered store, for the partitions that this broker leads.",
         &TenantUsage::remote_bytes);
@@ -89,6 +93,18 @@ void write_settings(Exposition& out, const TenantRows& rows, bool is_broker) {
   }
 }
 
+void write_certificates(Exposition& out, const TenantRows& rows) {
+  auto& family = out.gauge("muir_tenant_certificate_expiry_timestamp_seconds",
+                           "When the first certificate of the tenant's chain, or of its CAs, expires.");
+  for (const auto& [labels, sample] : rows) {
+    const auto& security = sample->tenant->settings().security;
+    if (!security || !security->has_credentials()) continue;
+    const TenantCertificates& own = security->certificates();
+    for (const auto& [use, expiry] : {std::pair("server", own.server_expiry), std::pair("ca", own.authority_expiry)})
+      if (expiry) family.add(labels.with("use", use), expiry->time_since_epoch().count());
+  }
+}
+
 }  // namespace
 
 TenantSample sample_tenant(const Services& services, const Tenant& tenant) {
@@ -118,6 +134,7 @@ void write_tenant_metrics(Exposition& out, const std::vector<TenantSample>& samp
   write_usage(out, rows, cluster != nullptr);
   if (cluster != nullptr) write_cluster_usage(out, rows, *cluster);
   write_settings(out, rows, cluster != nullptr);
+  write_certificates(out, rows);
 }
 
 void write_encryption_metrics(Exposition& out, const KeyStatuses& statuses) {

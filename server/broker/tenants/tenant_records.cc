@@ -10,6 +10,7 @@
 #include "server/config/config_text.h"
 #include "server/metadata/record_codec.h"
 #include "server/metadata/scram_image.h"
+#include "wire/record/batch_builder.h"
 #include "wire/schema/access_control_entry_record.h"
 #include "wire/schema/client_quota_record.h"
 #include "wire/schema/remove_access_control_entry_record.h"
@@ -20,6 +21,8 @@ namespace muir::server {
 namespace {
 
 constexpr std::string_view kKeyRotationFigure = "key.rotation=";
+constexpr std::string_view kClusterIdFigure = "cluster.id=";
+constexpr std::size_t kBatchBytes = 512 << 10;
 constexpr std::size_t kFiguresAlwaysWritten = 7;
 constexpr std::pair<std::string_view, std::int64_t UsageFigures::*> kFigures[] = {
     {"requests", &UsageFigures::requests},
@@ -30,6 +33,7 @@ constexpr std::pair<std::string_view, std::int64_t UsageFigures::*> kFigures[] =
     {"connections", &UsageFigures::connections},
     {"swept", &UsageFigures::swept},
     {"written.bytes", &UsageFigures::written_bytes},
+    {"read.bytes", &UsageFigures::read_bytes},
     {"logins", &UsageFigures::logins},
     {"mutations", &UsageFigures::mutations},
     {"state.bytes", &UsageFigures::state_bytes},
@@ -38,6 +42,9 @@ constexpr std::pair<std::string_view, std::int64_t UsageFigures::*> kFigures[] =
     {"offline.dirs", &UsageFigures::offline_dirs},
     {"produce.demand", &UsageFigures::produce_demand},
     {"fetch.demand", &UsageFigures::fetch_demand},
+    {"produce.rate", &UsageFigures::produce_rate},
+    {"fetch.rate", &UsageFigures::fetch_rate},
+    {"uploads.held", &UsageFigures::uploads_held},
     {"key.problem", &UsageFigures::key_problem},
 };
 
@@ -99,6 +106,7 @@ UsageFigures UsageFigures::parse(std::string_view text) {
   UsageFigures figures;
   for (const std::string& part : split_list(text)) {
     if (part.starts_with(kKeyRotationFigure)) figures.key_rotation = part.substr(kKeyRotationFigure.size());
+    if (part.starts_with(kClusterIdFigure)) figures.cluster_id = part.substr(kClusterIdFigure.size());
     for (const auto& [name, member] : kFigures) {
       if (part.starts_with(name) && part[name.size()] == '=')
         std::from_chars(part.data() + name.size() + 1, part.data() + part.size(), figures.*member);
@@ -113,6 +121,7 @@ std::string UsageFigures::to_string() const {
     if (this->*member != 0 || parts.size() < kFiguresAlwaysWritten)
       parts.push_back(fmt::format("{}={}", name, this->*member));
   if (!key_rotation.empty()) parts.push_back(std::string(kKeyRotationFigure) + key_rotation);
+  if (!cluster_id.empty()) parts.push_back(std::string(kClusterIdFigure) + cluster_id);
   return join(parts, ",");
 }
 
@@ -129,8 +138,28 @@ TenantRecord usage_record(std::string_view tenant, std::int32_t node_id, const U
   return {TenantKey{tenant, TenantKey::kUsage, std::to_string(node_id)}.to_string(), figures.to_string()};
 }
 
+TenantRecord note_record(std::string_view id, std::optional<std::string> value) {
+  return {TenantKey{"", TenantKey::kNote, id}.to_string(), std::move(value)};
+}
+
 TenantRecord node_record(std::int32_t number, std::int32_t node_id) {
   return {TenantKey{"", TenantKey::kNode, std::to_string(number)}.to_string(), std::to_string(node_id)};
+}
+
+Result<std::vector<OwnedBytes>> to_batches(const TenantRecords& records, std::int64_t timestamp) {
+  std::vector<OwnedBytes> batches;
+  wire::BatchBuilder builder({});
+  for (const TenantRecord& record : records) {
+    wire::NewRecord added{.timestamp = timestamp, .key = as_bytes(record.key)};
+    if (record.value) added.value = as_bytes(*record.value);
+    if (const auto fits = builder.append(added); !fits) return fits.error();
+    if (builder.size_bytes() < kBatchBytes && &record != &records.back()) continue;
+    auto batch = builder.build();
+    if (!batch) return batch.error();
+    batches.push_back(std::move(*batch));
+    builder.restart({});
+  }
+  return batches;
 }
 
 Result<TenantRecord> access_record(std::string_view tenant, ByteView frame) {

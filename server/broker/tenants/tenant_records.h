@@ -24,6 +24,7 @@ using TenantRecords = std::vector<TenantRecord>;
 // The parts of a key `TENANT/KIND/ID`.  They are views of it.
 struct TenantKey {
   static constexpr std::string_view kSetting = "setting", kAccess = "access", kUsage = "usage", kNode = "node";
+  static constexpr std::string_view kNote = "note";
 
   static std::optional<TenantKey> parse(std::string_view key);
   std::string to_string() const;
@@ -47,6 +48,7 @@ struct UsageFigures {
   std::int64_t fetched_bytes = 0;
   std::int64_t cpu_microseconds = 0;
   std::int64_t written_bytes = 0;
+  std::int64_t read_bytes = 0;
   std::int64_t logins = 0;
   std::int64_t mutations = 0;
   // At the moment:
@@ -59,13 +61,21 @@ struct UsageFigures {
   std::int64_t offline_dirs = 0;      // The log directories in which the broker could not look for them.
   std::int64_t produce_demand = 0;    // The bytes per second that the broker asks for, of a limit of the whole cluster.
   std::int64_t fetch_demand = 0;
-  std::int64_t key_problem = 0;  // A KeyStatus::Problem.
-  std::string key_rotation;      // KeyStatus::rotation_text(), which has no comma.  Sums leave it out.
+  std::int64_t produce_rate = 0;  // The bytes per second since its last report, if there is such a limit.
+  std::int64_t fetch_rate = 0;
+  std::int64_t uploads_held = 0;  // 1 if its small segments wait for a limit of the tenant.
+  std::int64_t key_problem = 0;   // A KeyStatus::Problem.
+  std::string key_rotation;       // KeyStatus::rotation_text(), which has no comma.  Sums leave it out.
+  std::string cluster_id;         // Of the tenant.  Empty in sums, and in the reports of earlier releases.
 };
 
 TenantRecord setting_record(std::string_view tenant, std::string_view key, std::optional<std::string> value);
 TenantRecord usage_record(std::string_view tenant, std::int32_t node_id, const UsageFigures& figures);
+TenantRecord note_record(std::string_view id, std::optional<std::string> value);
 TenantRecord node_record(std::int32_t number, std::int32_t node_id);
+
+// Returns the batches with these records, each of about 512 KiB at most.
+Result<std::vector<OwnedBytes>> to_batches(const TenantRecords& records, std::int64_t timestamp);
 
 // Returns the record for a metadata record that adds or removes an ACL, a SCRAM credential or a quota.  Its id is the
 // metadata record that removes the same thing.  Fails with MetadataErrc::malformed_record for any other.

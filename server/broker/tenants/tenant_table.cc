@@ -62,19 +62,39 @@ bool has_different_keys(const Entry& entry) {
 }
 
 // Returns whether the share has changed by more than a per cent.  Smaller changes are not worth a new Tenant.
-bool update_share(ClusterRate& rate, std::int64_t UsageFigures::* demand, const Entry& entry) {
+bool update_share(ClusterRate& rate, std::int64_t UsageFigures::* demand, const RateDebt& debt, const Entry& entry) {
   constexpr double kTolerance = 0.01;
   if (!rate.limit) return false;
   std::vector<std::int64_t> others;
   for (const std::int32_t node_id : entry.brokers->running)
     if (node_id != entry.brokers->self) others.push_back(entry.usage_of(node_id).*demand);
-  const double share = share_of_rate(*rate.limit, entry.usage_of(entry.brokers->self).*demand, std::move(others));
+  const double share =
+      debt.usable_share(share_of_rate(*rate.limit, entry.usage_of(entry.brokers->self).*demand, std::move(others)));
   return std::abs(std::exchange(rate.own_share, share) - share) > kTolerance * share;
 }
 
 bool update_shares(TenantLimits& limits, const Entry& entry) {
-  const bool has_new_produce_share = update_share(limits.cluster_produce, &UsageFigures::produce_demand, entry);
-  return update_share(limits.cluster_fetch, &UsageFigures::fetch_demand, entry) || has_new_produce_share;
+  const bool has_new_produce_share =
+      update_share(limits.cluster_produce, &UsageFigures::produce_demand, entry.produce_debt, entry);
+  return update_share(limits.cluster_fetch, &UsageFigures::fetch_demand, entry.fetch_debt, entry) ||
+         has_new_produce_share;
+}
+
+std::int64_t sum_of_running(const Entry& entry, std::int64_t UsageFigures::* figure) {
+  std::int64_t sum = 0;
+  for (const auto& [node_id, report] : entry.usage)
+    if (entry.brokers->trusts_report_of(node_id) && !entry.outdated.contains(node_id)) sum += report.*figure;
+  return sum;
+}
+
+// Returns whether there is a debt, or will be.
+bool add_debt(RateDebt& debt, const ClusterRate& rate, std::int64_t UsageFigures::* used, const Entry& entry,
+              double intervals) {
+  if (!rate.limit) debt = {};
+  const double load =
+      rate.limit ? static_cast<double>(sum_of_running(entry, used)) / static_cast<double>(*rate.limit) : 0;
+  debt.add(load, intervals, entry.brokers->running.size());
+  return load > 1 || !debt.is_zero();
 }
 
 std::int64_t stored_on_others(const Entry& entry) {
@@ -86,8 +106,9 @@ bool follow_reports(const Entry& entry) {
   if (!entry.tenant) return false;
   entry.tenant->usage()->stored_on_others = stored_on_others(entry);
   entry.tenant->usage()->has_different_keys = has_different_keys(entry);
+  entry.tenant->usage()->are_uploads_held = sum_of_running(entry, &UsageFigures::uploads_held) > 0;
   TenantLimits limits = entry.tenant->settings().limits;
-  return update_shares(limits, entry) ||
+  return update_shares(limits, entry) || limits.stands_in != entry.brokers->stands_in ||
          entry.tenant->is_storage_full() != is_storage_full(entry.tenant->settings(), entry);
 }
 
@@ -107,11 +128,24 @@ ConfigResult<TenantSettings> settings_of_entry(const std::string& name, Entry& e
   return settings;
 }
 
+// A broker that has not learned of a deletion yet can report the former tenant of this name.
+void discard_if_foreign(UsageFigures& report, const Entry& entry) {
+  if (!report.cluster_id.empty() && !entry.cluster_id.empty() && report.cluster_id != entry.cluster_id) report = {};
+}
+
+void apply_secret(Entry& entry, std::string_view name, Value secret) {
+  entry.cluster_id = secret ? tenant_cluster_id(name, *secret) : "";
+  for (auto& [node_id, report] : entry.usage) discard_if_foreign(report, entry);
+}
+
 bool apply_usage(Entry& entry, std::string_view id, Value value) {
   const auto node_id = parse_java_integer<std::int32_t>(id);
   if (!node_id) return false;
+  entry.outdated.erase(*node_id);
   if (value) {
-    entry.usage[*node_id] = UsageFigures::parse(*value);
+    UsageFigures& report = entry.usage[*node_id] = UsageFigures::parse(*value);
+    if (report.cluster_id.empty()) report.read_bytes = report.fetched_bytes;  // Earlier releases count only these.
+    discard_if_foreign(report, entry);
   } else {
     entry.usage.erase(*node_id);
   }
@@ -139,7 +173,7 @@ UsageFigures Entry::usage_of(std::int32_t node_id) const {
 UsageFigures Entry::total_usage() const {
   UsageFigures total;
   for (auto [node_id, figures] : usage) {
-    if (!brokers->trusts_report_of(node_id))
+    if (!brokers->trusts_report_of(node_id) || outdated.contains(node_id))
       figures.stored_bytes = figures.remote_bytes = figures.state_bytes = figures.connections = 0;
     total += figures;
   }
@@ -151,16 +185,22 @@ void TenantTable::apply(std::string_view key_text, Value value) {
   if (!key) return;
   if (key->tenant.empty()) {
     if (key->kind == TenantKey::kNode) apply_node(key->id, value);
+    if (key->kind == TenantKey::kNote) set(notes_, key->id, value);
     return;
   }
   const auto at = entries_.try_emplace(std::string(key->tenant)).first;
   Entry& entry = at->second;
   if (!entry.brokers) entry.brokers = brokers_;
+  usage_news_.names.insert(at->first);
+  if (key->kind == TenantKey::kUsage && !value && entry.tenant && entry.is_deleted())
+    usage_news_.removed.try_emplace(at->first + "/" + entry.cluster_id, entry.total_usage());
+  if (key->kind == TenantKey::kSetting && key->id == "secret") apply_secret(entry, at->first, value);
   bool has_changed = false;
   if (key->kind == TenantKey::kSetting) has_changed = apply_setting(entry, key->id, value);
   if (key->kind == TenantKey::kAccess) has_changed = apply_access(entry, key->id, value);
   if (key->kind == TenantKey::kUsage) has_changed = apply_usage(entry, key->id, value);
   if (has_changed) changed_.insert(at->first);
+  if (key->kind == TenantKey::kUsage) busy_.insert(at->first);
   const bool is_empty = entry.settings.empty() && entry.access_records.empty() && entry.usage.empty();
   if (!is_empty && (!entry.exists() || entry.is_deleted())) {
     leaving_.insert(at->first);
@@ -172,9 +212,37 @@ void TenantTable::apply(std::string_view key_text, Value value) {
 
 void TenantTable::set_brokers(ServingBrokers brokers) {
   if (brokers == *brokers_) return;
-  *brokers_ = std::move(brokers);
-  for (const auto& [name, entry] : entries_)
+  const ServingBrokers before = std::exchange(*brokers_, std::move(brokers));
+  for (auto& [name, entry] : entries_) {
+    usage_news_.names.insert(name);
+    for (const std::int32_t id : brokers_->stopped)
+      if (!before.stopped.contains(id) && entry.usage.contains(id)) entry.outdated.insert(id);
+    std::erase_if(entry.outdated, [this](std::int32_t id) {
+      return !brokers_->stopped.contains(id) && !brokers_->returned.contains(id);
+    });
     if (follow_reports(entry)) changed_.insert(name);
+  }
+}
+
+void TenantTable::follow_rates(Instant now, std::chrono::milliseconds usage_interval) {
+  constexpr std::chrono::milliseconds kIntervalMin{1000};  // A report needs a part of this to arrive.
+  constexpr double kStepMin = 0.1;
+  const std::chrono::duration<double> passed = now - rates_followed_at_;
+  // After a pause in reading the reports, it is not known for how long their rates were true.
+  const double intervals = std::min(1.0, passed / std::max(usage_interval, kIntervalMin));
+  if (intervals < kStepMin) return;
+  rates_followed_at_ = now;
+  std::erase_if(busy_, [&](const std::string& name) {
+    const auto at = entries_.find(name);
+    if (at == entries_.end() || !at->second.tenant) return true;
+    Entry& entry = at->second;
+    TenantLimits limits = entry.tenant->settings().limits;
+    const bool produces =
+        add_debt(entry.produce_debt, limits.cluster_produce, &UsageFigures::produce_rate, entry, intervals);
+    const bool fetches = add_debt(entry.fetch_debt, limits.cluster_fetch, &UsageFigures::fetch_rate, entry, intervals);
+    if (update_shares(limits, entry)) changed_.insert(name);
+    return !produces && !fetches;
+  });
 }
 
 void TenantTable::note_all_changed() {
@@ -214,6 +282,8 @@ TenantSet::TenantPtr TenantTable::build(const std::string& name, Entry& entry, c
   }
   usage->stored_on_others = stored_on_others(entry);
   usage->has_different_keys = has_different_keys(entry);
+  usage->are_uploads_held = sum_of_running(entry, &UsageFigures::uploads_held) > 0;
+  settings->limits.stands_in = brokers_->stands_in;
   update_shares(settings->limits, entry);
   const bool is_full = is_storage_full(*settings, entry);
   return std::make_shared<const Tenant>(Tenant::Parts{
@@ -248,7 +318,9 @@ TenantNames TenantTable::take_active() {
 
 void TenantTable::clear() {
   note_all_changed();
+  usage_news_.names.insert(changed_.begin(), changed_.end());
   entries_.clear();
+  notes_.clear();
   leaving_.clear();
   node_ids_.clear();
   nodes_ = std::make_shared<NodeNumbers>();

@@ -11,9 +11,11 @@
 #include <utility>
 #include <vector>
 
+#include "server/broker/tenants/rate_shares.h"
 #include "server/broker/tenants/tenant_records.h"
 #include "server/metadata/metadata_image.h"
 #include "server/tenancy/tenant/tenant_set.h"
+#include "wire/base/clock.h"
 
 namespace muir::server {
 
@@ -28,6 +30,8 @@ struct ServingBrokers {
   std::int32_t self = -1;
   std::set<std::int32_t> running;  // With this one.  Empty until they are known.
   std::set<std::int32_t> stopped;
+  std::set<std::int32_t> returned = {};  // Running, but stopped a moment ago.  Their reports may be from before that.
+  bool stands_in = false;                // As in TenantLimits.
 };
 
 // The state that the records of __muir_tenants yield.  It depends only on the last record of each key and on their
@@ -44,12 +48,16 @@ class TenantTable {
     // The values of the moment are those of the running brokers.
     UsageFigures total_usage() const;
 
+    std::string cluster_id;  // Also if the settings are not valid.
     ConfigMap settings;
     ConfigMap access_records;  // The values by the ids of their keys.
     MetadataImage access;
     std::map<std::int32_t, UsageFigures> usage;     // By node id.
     std::shared_ptr<const Tenant> tenant;           // As of the last take_set().  Null if the settings are not valid.
     std::shared_ptr<const ServingBrokers> brokers;  // Those of the table.
+    std::set<std::int32_t> outdated;                // The brokers that have not reported since they stopped.
+    RateDebt produce_debt;
+    RateDebt fetch_debt;
     bool has_new_settings = true;
     bool has_new_security = true;
   };
@@ -59,6 +67,9 @@ class TenantTable {
   void apply(std::string_view key, std::optional<std::string_view> value);
 
   void set_brokers(ServingBrokers brokers);
+
+  // Adds the reported rates since the last call to the debts, and adjusts the shares of cluster-wide rates.
+  void follow_rates(Instant now, std::chrono::milliseconds usage_interval);
 
   // Returns the tenants, or null if they have not changed since the last call.  A tenant with invalid settings is
   // logged and left out, so that its clients are refused.
@@ -76,6 +87,17 @@ class TenantTable {
   std::vector<TenantSet::TenantPtr> take_deleted() { return std::exchange(deleted_, {}); }
   // Returns the entries that are to be removed: deleted tenants, and late records of former ones.
   const TenantNames& leaving() const { return leaving_; }
+
+  // The tenants whose usage may have changed, and the last totals of those that have been removed.
+  struct UsageNews {
+    TenantNames names;
+    std::map<std::string, UsageFigures> removed;  // By `NAME/CLUSTER_ID`.
+  };
+  UsageNews take_usage_news() { return std::exchange(usage_news_, {}); }
+
+  // Returns what the brokers have noted about themselves and the cluster, by the ids of the keys.
+  const ConfigMap& notes() const { return notes_; }
+  const ServingBrokers& brokers() const { return *brokers_; }
 
   const Entries& entries() const { return entries_; }
   const Entry* find(std::string_view name) const;  // Null unless the tenant exists.
@@ -107,6 +129,10 @@ class TenantTable {
   std::shared_ptr<ActiveNames> active_ = std::make_shared<ActiveNames>();
   TenantNames changed_;  // Since the last take_set().
   TenantNames leaving_;
+  TenantNames busy_;  // The tenants that have a debt, or whose reported rates would begin one.
+  Instant rates_followed_at_{};
+  UsageNews usage_news_;
+  ConfigMap notes_;
   std::vector<TenantSet::TenantPtr> deleted_;
 };
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/broker/tenants/rate_shares.h"
+#include "server/broker/tenants/upload_admission.h"
 
 namespace muir::server {
 namespace {
@@ -14,6 +15,7 @@ UsageFigures continued(const UsageFigures& start, const TenantUsage& counters) {
           .fetched_bytes = start.fetched_bytes + counters.fetched_bytes,
           .cpu_microseconds = start.cpu_microseconds + counters.cpu_microseconds,
           .written_bytes = start.written_bytes + counters.written_bytes,
+          .read_bytes = start.read_bytes + counters.read_bytes,
           .logins = start.logins + counters.logins,
           .mutations = start.mutations + counters.mutations,
           .state_bytes = counters.state_bytes,
@@ -37,7 +39,11 @@ UsageFigures UsageReports::figures_of(const Tenant& tenant, const UsageFigures& 
   const double produced =
       std::max(rate(counters.produced_bytes, start.produced_bytes), rate(counters.written_bytes, start.written_bytes));
   figures.produce_demand = demand_after(produced, limits.cluster_produce);
-  figures.fetch_demand = demand_after(rate(counters.fetched_bytes, start.fetched_bytes), limits.cluster_fetch);
+  const double fetched = rate(counters.fetched_bytes, start.fetched_bytes);
+  figures.fetch_demand = demand_after(fetched, limits.cluster_fetch);
+  if (limits.cluster_produce.limit) figures.produce_rate = static_cast<std::int64_t>(produced);
+  if (limits.cluster_fetch.limit) figures.fetch_rate = static_cast<std::int64_t>(fetched);
+  figures.uploads_held = are_small_uploads_held(tenant, reported_at_) ? 1 : 0;
   const KeyStatus key = keys_.of(tenant.name());
   figures.key_problem = static_cast<std::int64_t>(key.problem);
   figures.key_rotation = key.rotation_text();
@@ -59,8 +65,11 @@ TenantRecords UsageReports::report(const TenantTable& table, TenantNames active,
     const UsageFigures last = entry->usage_of(self_.value);
     UsageFigures figures = figures_of(*entry->tenant, last, seconds);
     if (findings.contains(name)) figures += findings.at(name);
-    if (figures != last) records.push_back(usage_record(name, self_.value, figures));
-    if (figures != last || findings.contains(name)) unsettled_.insert(name);
+    figures.cluster_id = last.cluster_id;  // It is no reason for a record.
+    if (figures != last || findings.contains(name) || figures.uploads_held > 0) unsettled_.insert(name);
+    if (figures == last) continue;
+    figures.cluster_id = entry->cluster_id;
+    records.push_back(usage_record(name, self_.value, figures));
   }
   return records;
 }

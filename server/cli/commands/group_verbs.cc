@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "server/cli/command_line/time_argument.h"
 #include "server/client/admin/groups.h"
+#include "server/client/admin/time_argument.h"
 #include "server/config/config_text.h"
 #include "wire/base/java_integer.h"
 

@@ -59,6 +59,30 @@ void print_keys(const ConfigMap& keys, std::string_view beginning = "") {
 
 void print_tenant_json(const json::object& result) { fmt::print("{}\n", escape_controls(json::serialize(result))); }
 
+bool changes_address(const Changes::value_type& change) {
+  return change.first == "server.names" || change.first == "advertised.host" || change.first.starts_with("ssl.");
+}
+
+void print_findings(TenantClient& client, const std::string& name) {
+  const auto keys = client.describe_existing(name);
+  for (const char* const kind : {"problem", "warning"})
+    if (keys && keys->contains(kind))
+      fmt::print(stderr, "muir tenant: {}: {}\n", kind, escape_controls(keys->at(kind)));
+}
+
+void print_period(const json::object& period) {
+  for (const char* const key : {"from", "to", "is_final"}) fmt::print("{}={}\n", key, json::serialize(period.at(key)));
+  for (const json::value& tenant : period.at("tenants").as_array()) {
+    std::string line = fmt::format("{} cluster.id={} is_deleted={}", tenant.at("name").as_string().c_str(),
+                                   tenant.at("cluster_id").as_string().c_str(), tenant.at("is_deleted").as_bool());
+    for (const auto& figure : tenant.at("usage").as_object())
+      line += fmt::format(" {}={}", figure.key_c_str(), json::serialize(figure.value()));
+    fmt::print("{}\n", escape_controls(line));
+  }
+  for (const json::value& warning : period.at("warnings").as_array())
+    fmt::print(stderr, "muir tenant: {}\n", warning.as_string().c_str());
+}
+
 ClientResult<std::string> setting_in_file(const std::string& path) {
   constexpr std::string_view kUtf8Mark = "\xEF\xBB\xBF";
   const FileText text = read_named_file(path);
@@ -80,6 +104,8 @@ struct TenantCommand::Options {
   std::vector<std::string> unset;
   std::vector<std::string> users;
   std::vector<std::string> password_files;
+  std::string from;
+  std::string to;
   bool adds_recommended = false;
   bool is_confirmed = false;
   bool prints_json = false;
@@ -91,6 +117,7 @@ struct TenantCommand::Options {
   ClientResult<> remove() const;
   ClientResult<> list() const;
   ClientResult<> describe() const;
+  ClientResult<> usage() const;
 
  private:
   ClientResult<TenantClient> connect() const;
@@ -129,6 +156,12 @@ TenantCommand::TenantCommand(const Command& program)
   add_verb("delete", "Remove a tenant with all its topics, groups and users", &Options::remove)
       .add_flag("--yes", options.is_confirmed, "Do it; without this, only say what would be removed");
   add_verb("describe", "Print the settings and the usage of a tenant", &Options::describe);
+  const Command usage = add_verb("usage", "Print what one tenant or all have used in a period", &Options::usage);
+  usage.add("NAME", options.name, "Name of the tenant; default: all, also deleted ones").not_empty();
+  usage.add("--from", options.from, "Date in UTC, ISO 8601 time or milliseconds; default: the first reading")
+      .not_empty();
+  usage.add("--to", options.to, "End of the period; default: now").not_empty();
+  usage.set_example("muir tenant usage --from 2027-01-01 --to 2027-02-01");
   add_verb("list", "Print each tenant and its state", &Options::list);
 }
 
@@ -136,7 +169,8 @@ TenantCommand::~TenantCommand() = default;
 
 Command TenantCommand::add_verb(const std::string& name, const std::string& description, Action action) {
   const Command verb = command_.add_command(name, description);
-  if (action != &Options::list) verb.add("NAME", options_->name, "Name of the tenant").required();
+  if (action != &Options::list && action != &Options::usage)
+    verb.add("NAME", options_->name, "Name of the tenant").required();
   options_->cluster.add_to(verb);
   add_output_option(verb, options_->prints_json);
   verb.set_action([this, action] { return run(action); });
@@ -144,7 +178,8 @@ Command TenantCommand::add_verb(const std::string& name, const std::string& desc
 }
 
 int TenantCommand::run(Action action) const {
-  const auto named = action == &Options::list ? ConfigResult<>() : check_tenant_name(options_->name);
+  const bool is_for_all = action == &Options::list || (action == &Options::usage && options_->name.empty());
+  const auto named = is_for_all ? ConfigResult<>() : check_tenant_name(options_->name);
   auto target = ClusterTarget::resolve_and_warn(options_->cluster);
   if (target) options_->target.emplace(std::move(*target));
   const auto done = named && target ? (*options_.*action)()
@@ -212,10 +247,12 @@ ClientResult<> TenantCommand::Options::change(Changes changes, std::string_view 
   auto client = connect();
   if (!client) return client.error();
   if (auto altered = client->alter(name, changes); !altered) return altered;
-  if (prints_json)
+  if (prints_json) {
     print_tenant_json(operations::changed_tenant_json(*client, name));
-  else
-    fmt::print("{} the tenant {}.\n", done, name);
+    return {};
+  }
+  fmt::print("{} the tenant {}.\n", done, name);
+  if (std::ranges::any_of(changes, changes_address)) print_findings(*client, name);
   return {};
 }
 
@@ -278,6 +315,16 @@ ClientResult<> TenantCommand::Options::list() const {
     tenants.push_back(json::object{{"name", tenant}, {"state", state}});
   }
   if (prints_json) print_tenant_json(result);
+  return {};
+}
+
+ClientResult<> TenantCommand::Options::usage() const {
+  const auto given = [](const std::string& text) { return text.empty() ? std::nullopt : std::optional(text); };
+  auto client = connect();
+  if (!client) return client.error();
+  const auto period = operations::usage_in_period(*client, {given(from), given(to), given(name)});
+  if (!period) return period.error();
+  prints_json ? print_tenant_json(*period) : print_period(*period);
   return {};
 }
 

@@ -5,10 +5,10 @@
 #include <fmt/format.h>
 
 #include "server/cli/command_line/printable_text.h"
-#include "server/cli/command_line/time_argument.h"
 #include "server/cli/records/buffered_output.h"
 #include "server/cli/records/consumed_topics.h"
 #include "server/cli/records/record_printer.h"
+#include "server/client/admin/time_argument.h"
 
 namespace muir::server {
 namespace {

@@ -1,8 +1,12 @@
 #include "server/client/admin/tenants.h"
 
 #include <charconv>
+#include <limits>
+
+#include <fmt/format.h>
 
 #include "server/client/admin/json_values.h"
+#include "server/client/admin/time_argument.h"
 #include "server/config/config_text.h"
 #include "server/config/tenant_resource.h"
 #include "wire/schema/describe_configs_request.h"
@@ -18,22 +22,52 @@ json::value tenant_figure(std::string_view text) {
   return std::from_chars(text.begin(), text.end(), number).ec == std::errc() ? json::value(number) : json::value();
 }
 
+ClientResult<std::int64_t> time_of_period(std::string_view name, const std::optional<std::string>& text,
+                                          std::int64_t absent) {
+  constexpr std::int64_t kTimeMin = 100'000'000'000;  // A smaller number is a year, or counts seconds.
+  if (!text) return absent;
+  const bool is_date = text->find('-') != std::string::npos && text->find('T') == std::string::npos;
+  const auto time = parse_time(is_date ? *text + "T00:00:00" : *text);
+  if (time && (*time == 0 || *time >= kTimeMin)) return *time;
+  return client_error(
+      std::string(name) + " must be a time such as 2027-01-31 or 2027-01-31T23:00:00+01:00, or milliseconds since 1970",
+      wire::ErrorCode::INVALID_REQUEST);
+}
+
+json::object used_by_tenant(std::string_view key, const std::string& figures) {
+  json::object usage;
+  for (const std::string& figure : split_list(figures)) {
+    const std::size_t equals = figure.find('=');
+    usage[figure.substr(0, equals)] = tenant_figure(figure.substr(equals + 1));
+  }
+  const bool is_deleted = usage["is_deleted"] == 1;
+  usage.erase("is_deleted");
+  const std::size_t slash = key.find('/');
+  return {{"name", json_text(key.substr(0, slash))},
+          {"cluster_id", json_text(key.substr(slash + 1))},
+          {"is_deleted", is_deleted},
+          {"usage", std::move(usage)}};
+}
+
 }  // namespace
 
 json::object tenant_json(std::string_view name, const ConfigMap& description) {
   json::object tenant{{"name", json_text(name)}, {"state", nullptr}, {"problem", nullptr}};
   json::object settings, usage;
-  json::array stopped;
+  json::array stopped, hosts;
   for (const auto& [key, value] : description) {
     if (key.starts_with(kUsageOfTenant))
       usage[key.substr(kUsageOfTenant.size())] = tenant_figure(value);
     else
       (key == "state" ? tenant : settings)[key] = json_text(value);
     if (key == "problem") tenant[key] = json_text(value);
+    if (key == "broker.all.hosts")
+      for (const std::string& host : split_list(value)) hosts.push_back(json_text(host));
     if (key == "stopped.brokers")
       for (const std::string& id : split_list(value)) stopped.push_back(tenant_figure(id));
   }
   tenant["stopped_brokers"] = std::move(stopped);
+  tenant["hosts"] = std::move(hosts);
   tenant["settings"] = std::move(settings);
   tenant["usage"] = std::move(usage);
   return tenant;
@@ -57,9 +91,37 @@ json::object deletion_json(std::string_view name, const ConfigMap& last, bool is
           {"usage", tenant["usage"]}};
 }
 
+ClientResult<json::object> usage_in_period(TenantClient& client, const UsageSelection& selection) {
+  constexpr std::size_t kNameBytesMax = 249;
+  const auto from = time_of_period("from", selection.from, 0);
+  const auto to = time_of_period("to", selection.to, std::numeric_limits<std::int64_t>::max());
+  if (!from || !to) return (from ? to : from).error();
+  if (*to <= *from) return client_error("to must be later than from", wire::ErrorCode::INVALID_REQUEST);
+  const std::string tenant = selection.tenant.value_or("");
+  if (selection.tenant && (tenant.empty() || tenant.size() > kNameBytesMax))
+    return client_error("tenant must be the name of a tenant", wire::ErrorCode::INVALID_REQUEST);
+  auto found = client.describe(fmt::format("{}{}/{}/{}", kUsageInPeriod, *from, *to, tenant));
+  if (!found) return found.error();
+  if (!*found)
+    return client_error("This broker keeps no history of usage. Upgrade it, or ask another one",
+                        wire::ErrorCode::UNSUPPORTED_VERSION);
+  ConfigMap& keys = **found;
+  json::array tenants, warnings;
+  for (const auto& [key, figures] : keys)
+    if (key.find('/') != std::string::npos) tenants.push_back(used_by_tenant(key, figures));
+  if (selection.from && tenant_figure(keys["from"]) != *from)
+    warnings.emplace_back("The history begins later than the period, so earlier usage is missing.");
+  return json::object{{"from", tenant_figure(keys["from"])},
+                      {"to", tenant_figure(keys["to"])},
+                      {"is_final", keys["is_final"] == "true"},
+                      {"tenants", std::move(tenants)},
+                      {"warnings", std::move(warnings)}};
+}
+
 bool is_reported_by_broker(std::string_view key) {
   return key.starts_with(kUsageOfTenant) || key.starts_with("broker.") || key.starts_with("key.rotation.") ||
-         key == "problem" || key == "waiting.for" || key == "stopped.brokers" || key == "cluster.id" || key == "prefix";
+         key == "problem" || key == "warning" || key == "waiting.for" || key == "stopped.brokers" ||
+         key == "cluster.id" || key == "prefix";
 }
 
 OperationResult<ConfigMap> find_tenants(ClusterConnection& cluster, const ClusterLayout& layout,

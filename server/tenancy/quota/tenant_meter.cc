@@ -23,6 +23,7 @@ std::chrono::nanoseconds TenantMeter::end_period(Instant now) {
   usage.requests += counts.requests;
   usage.produced_bytes += counts.produced_bytes;
   usage.fetched_bytes += counts.fetched_bytes;
+  usage.read_bytes += counts.read_bytes;
   usage.written_bytes += counts.written_bytes;
   usage.mutations += counts.mutations;
   usage.cpu_microseconds += whole.count();

@@ -24,6 +24,7 @@ class TenantMeter {
     counts_.produced_bytes += static_cast<std::int64_t>(produced_bytes);
   }
   void count_fetched(std::size_t bytes) { counts_.fetched_bytes += static_cast<std::int64_t>(bytes); }
+  void count_read(std::size_t bytes) { counts_.read_bytes += static_cast<std::int64_t>(bytes); }
   void count_written(std::size_t bytes) { counts_.written_bytes += static_cast<std::int64_t>(bytes); }
   void count_mutations(std::int64_t count) { counts_.mutations += count; }
 
@@ -54,6 +55,7 @@ class TenantMeter {
     std::int64_t requests = 0;
     std::int64_t produced_bytes = 0;
     std::int64_t fetched_bytes = 0;
+    std::int64_t read_bytes = 0;
     std::int64_t written_bytes = 0;
     std::int64_t mutations = 0;
     std::chrono::nanoseconds time{0};

@@ -21,6 +21,9 @@ inline constexpr std::string_view kTenantSuspended =
 // for a tenant too.
 inline bool is_invalid_name(std::string_view name) { return name.empty() || name == "." || name == ".."; }
 
+// Returns the cluster id that the clients of a tenant see.
+std::string tenant_cluster_id(std::string_view name, std::string_view secret);
+
 // A virtual cluster at one moment.  Its topics, groups and transactional ids are stored with a prefix.  Its ACLs, SCRAM
 // users and quotas are separate from those of the cluster, and have the names that its clients use (ADR 110).
 // Immutable; used from every shard.  A change creates a new object.

@@ -11,7 +11,9 @@
 
 #include "auth/sasl/digest.h"
 #include "auth/tls/tls_credentials.h"
+#include "auth/tls/trusted_pem.h"
 #include "server/config/config_text.h"
+#include "server/tenancy/tenant/tenant_certificates.h"
 
 namespace muir::server {
 namespace {
@@ -20,25 +22,30 @@ constexpr std::string_view kNetworksKey = "networks";
 constexpr std::string_view kPrivateKeyKey = "ssl.keystore.key";
 constexpr std::string_view kChainKey = "ssl.keystore.certificate.chain";
 constexpr std::string_view kAuthoritiesKey = "ssl.truststore.certificates";
+constexpr std::string_view kRevocationsKey = "ssl.crl";
 constexpr std::string_view kClientAuthKey = "ssl.client.auth";
 constexpr std::string_view kMappingRulesKey = "ssl.principal.mapping.rules";
 constexpr std::string_view kJwksUrlKey = "sasl.oauthbearer.jwks.endpoint.url";
 constexpr std::string_view kIssuerKey = "sasl.oauthbearer.expected.issuer";
 constexpr std::string_view kAudienceKey = "sasl.oauthbearer.expected.audience";
+constexpr std::string_view kAudienceClaimKey = "sasl.oauthbearer.audience.claim.name";
+constexpr std::string_view kIssuerAuthoritiesKey = "sasl.oauthbearer.ssl.truststore.certificates";
 constexpr std::string_view kExpectedClaimKey = "sasl.oauthbearer.expected.claim";
 constexpr std::string_view kSubjectClaimKey = "sasl.oauthbearer.sub.claim.name";
 
-constexpr std::string_view kTenantSecurityKeys[] = {kNetworksKey,   kPrivateKeyKey,    kChainKey,       kAuthoritiesKey,
-                                                    kClientAuthKey, kMappingRulesKey,  kJwksUrlKey,     kIssuerKey,
-                                                    kAudienceKey,   kExpectedClaimKey, kSubjectClaimKey};
+constexpr std::string_view kTenantSecurityKeys[] = {
+    kNetworksKey,          kPrivateKeyKey, kChainKey,    kAuthoritiesKey,   kClientAuthKey,   kMappingRulesKey,
+    kJwksUrlKey,           kIssuerKey,     kAudienceKey, kExpectedClaimKey, kSubjectClaimKey, kAudienceClaimKey,
+    kIssuerAuthoritiesKey, kRevocationsKey};
 
 // The first key of a pair needs the second.  Many customers of an identity provider share its signing keys, so the
 // issuer and the audience are required.
 constexpr std::pair<std::string_view, std::string_view> kNeededSecurityKeys[] = {
-    {kPrivateKeyKey, kChainKey},         {kChainKey, kPrivateKeyKey}, {kClientAuthKey, kAuthoritiesKey},
-    {kMappingRulesKey, kAuthoritiesKey}, {kJwksUrlKey, kIssuerKey},   {kJwksUrlKey, kAudienceKey},
-    {kIssuerKey, kJwksUrlKey},           {kAudienceKey, kJwksUrlKey}, {kExpectedClaimKey, kJwksUrlKey},
-    {kSubjectClaimKey, kJwksUrlKey}};
+    {kPrivateKeyKey, kChainKey},         {kChainKey, kPrivateKeyKey},      {kClientAuthKey, kAuthoritiesKey},
+    {kMappingRulesKey, kAuthoritiesKey}, {kJwksUrlKey, kIssuerKey},        {kJwksUrlKey, kAudienceKey},
+    {kIssuerKey, kJwksUrlKey},           {kAudienceKey, kJwksUrlKey},      {kExpectedClaimKey, kJwksUrlKey},
+    {kSubjectClaimKey, kJwksUrlKey},     {kAudienceClaimKey, kJwksUrlKey}, {kIssuerAuthoritiesKey, kJwksUrlKey},
+    {kRevocationsKey, kAuthoritiesKey}};
 
 // Kafka's defaults.
 constexpr auth::KeyRing::Intervals kIssuerIntervals{std::chrono::hours(1), std::chrono::seconds(10)};
@@ -77,6 +84,8 @@ struct TenantSecurity::LazyCredentials {
   std::mutex loading;
   std::atomic<bool> is_loaded{false};
   Credentials loaded;
+  std::once_flag reading;
+  TenantCertificates certificates;
 };
 
 bool TenantSecurity::has_key(std::string_view key) {
@@ -129,7 +138,14 @@ ConfigResult<> TenantSecurity::read_issuer() {
   // The setting arrives in a request, and a request must not make a broker read its files (CVE-2025-27817).
   if (!url.starts_with("https://") && !url.starts_with("http://"))
     return invalid_security(kJwksUrlKey, "it must begin with https:// or http://");
+  const std::string_view authorities = value(kIssuerAuthoritiesKey), audience_claim = trim(value(kAudienceClaimKey));
+  if (!authorities.empty() && !url.starts_with("https://"))
+    return invalid_security(kIssuerAuthoritiesKey, "it has no effect unless the URL of the keys begins with https://");
   auth::JwtRules rules;
+  if (keys_.contains(kAudienceClaimKey)) rules.audience_claim = audience_claim;
+  if (rules.audience_claim.empty() || rules.audience_claim == "iss" || rules.audience_claim == "token_use" ||
+      rules.audience_claim == "typ")
+    return invalid_security(kAudienceClaimKey, "it must name a claim that differs between the clients of the issuer");
   rules.issuer = value(kIssuerKey);
   rules.audiences = split_list(value(kAudienceKey));
   if (std::ranges::count(rules.audiences, std::string()) > 0)
@@ -140,14 +156,19 @@ ConfigResult<> TenantSecurity::read_issuer() {
     if (equals == 0 || equals >= claim.size() - 1) return invalid_security(kExpectedClaimKey, "it must be NAME=VALUE");
     rules.expected_claim.emplace(trim(claim.substr(0, equals)), trim(claim.substr(equals + 1)));
   }
-  issuer_digest_ = digest_of_values({url, value(kIssuerKey), value(kAudienceKey), claim, rules.subject_claim});
-  issuer_ = std::make_shared<const SaslListenerConfig::OAuth>(
-      SaslListenerConfig::OAuth{std::string(url), std::move(rules), std::make_shared<auth::KeyRing>(kIssuerIntervals)});
+  issuer_digest_ = digest_of_values(
+      {url, value(kIssuerKey), value(kAudienceKey), claim, rules.subject_claim, rules.audience_claim, authorities});
+  issuer_ = std::make_shared<const SaslListenerConfig::OAuth>(SaslListenerConfig::OAuth{
+      std::string(url), std::move(rules), std::make_shared<auth::KeyRing>(kIssuerIntervals), std::string(authorities)});
   return {};
 }
 
 // The result is not kept, because most tenants are idle.
 ConfigResult<> TenantSecurity::check() const {
+  if (issuer_ != nullptr && !issuer_->trusted_pem.empty()) {
+    const auto read = auth::read_trusted_pem({"PEM", std::nullopt, std::nullopt, issuer_->trusted_pem});
+    if (!read || read->empty()) return invalid_security(kIssuerAuthoritiesKey, "it must be certificates as PEM");
+  }
   if (!has_credentials()) return {};
   if (const Credentials loaded = load_credentials(); !loaded) return loaded.error();
   return {};
@@ -161,9 +182,30 @@ bool TenantSecurity::allows_address(std::string_view address) const {
 
 TenantSecurity::Credentials TenantSecurity::load_credentials() const {
   auto created = auth::TlsCredentials::create({value(kPrivateKeyKey), value(kChainKey), value(kAuthoritiesKey),
-                                               value(kMappingRulesKey), parse_client_auth(value(kClientAuthKey))});
+                                               value(kMappingRulesKey), parse_client_auth(value(kClientAuthKey)),
+                                               value(kRevocationsKey)});
   if (!created) return invalid_config(created.error().message);
   return std::move(*created);
+}
+
+const TenantCertificates& TenantSecurity::certificates() const {
+  const auto read = [this] {
+    credentials_->certificates = TenantCertificates::read(value(kChainKey), value(kAuthoritiesKey));
+  };
+  std::call_once(credentials_->reading, read);
+  return credentials_->certificates;
+}
+
+bool TenantSecurity::revokes(std::string_view certificates) const {
+  if (certificates.empty() || !keys_.contains(kRevocationsKey)) return false;
+  const Credentials& loaded = credentials();
+  return !loaded || (*loaded)->revocations()->includes_any(certificates);
+}
+
+std::string TenantSecurity::outdated_revocations() const {
+  if (!keys_.contains(kRevocationsKey)) return {};
+  const Credentials& loaded = credentials();
+  return loaded ? (*loaded)->revocations()->outdated() : loaded.error().message;
 }
 
 bool TenantSecurity::has_loaded_credentials() const { return credentials_->is_loaded; }

@@ -16,6 +16,8 @@ class TlsCredentials;
 
 namespace muir::server {
 
+struct TenantCertificates;
+
 // The certificates, the OAuth issuer and the networks of one tenant (docs/features/tenant-security.md).  Certificates
 // and the issuer's keys are loaded for the first client, so keep the object while its keys stay the same.
 // Used from every shard.
@@ -43,6 +45,14 @@ struct TenantSecurity {
   // These two need has_credentials().  Call the second one on a pool until the first one returns true.
   bool has_loaded_credentials() const;
   const Credentials& credentials() const;
+  // Also needs has_credentials().  The first call takes about 1 ms for each certificate.
+  const TenantCertificates& certificates() const;
+
+  // Returns whether the setting ssl.crl revokes one of these certificates (auth::CertificateIds).  The first call may
+  // load the credentials.  If they cannot be loaded, every certificate counts as revoked.
+  bool revokes(std::string_view certificates) const;
+  // Returns a warning if a list of ssl.crl is past its next update, or an empty text.
+  std::string outdated_revocations() const;
 
   // Returns null if the tenant has no issuer.
   const SaslListenerConfig::OAuth* issuer() const { return issuer_.get(); }

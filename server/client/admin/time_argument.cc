@@ -1,4 +1,4 @@
-#include "server/cli/command_line/time_argument.h"
+#include "server/client/admin/time_argument.h"
 
 #include <chrono>
 #include <ctime>

@@ -1,0 +1,70 @@
+#include "server/tenancy/tenant/tenant_certificates.h"
+
+#include <algorithm>
+#include <span>
+
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+
+#include "auth/tls/pem.h"
+#include "auth/tls/subject_names.h"
+#include "auth/tls/tls_context.h"
+#include "server/config/config_text.h"
+#include "server/config/ip_network.h"
+
+namespace muir::server {
+namespace {
+
+bool name_matches_host(std::string_view name, std::string_view host) {
+  const std::size_t star = name.find('*');
+  if (star == std::string_view::npos || star > name.find('.')) return name == host;
+  const std::string_view before = name.substr(0, star), after = name.substr(star + 1);
+  return host.size() >= name.size() && host.starts_with(before) && host.ends_with(after) &&
+         std::ranges::count(host, '.') == std::ranges::count(name, '.');
+}
+
+std::vector<auth::CertificatePtr> certificates_in_pem(std::string_view text) {
+  auto read = text.empty() ? std::vector<auth::CertificatePtr>() : auth::read_pem_certificates(text);
+  ::ERR_clear_error();
+  return read ? std::move(*read) : std::vector<auth::CertificatePtr>();
+}
+
+TenantCertificates::Expiry earliest_expiry(std::span<const auth::CertificatePtr> certificates) {
+  TenantCertificates::Expiry earliest;
+  for (const auth::CertificatePtr& certificate : certificates)
+    if (const auto expiry = auth::expiry_of(certificate.get()))
+      earliest = std::min(*expiry, earliest.value_or(*expiry));
+  return earliest;
+}
+
+}  // namespace
+
+// An unused connection has just the keys that are in use, whatever the files contain by now.
+CertificateNames CertificateNames::of_listener(const auth::TlsContext& context) {
+  const auth::SslPtr connection = context.new_connection();
+  std::vector<std::string> lists;
+  for (long key = SSL_CERT_SET_FIRST; connection && SSL_set_current_cert(connection.get(), key) == 1;
+       key = SSL_CERT_SET_NEXT)
+    lists.push_back(join(auth::host_names(::SSL_get_certificate(connection.get())), ","));
+  ::ERR_clear_error();
+  return CertificateNames(to_lower(join(lists, ",")));
+}
+
+bool CertificateNames::covers(std::string_view host) const {
+  const auto address = parse_ip_address(host);
+  for (std::string_view rest = list_; !rest.empty();) {
+    const std::string_view name = rest.substr(0, rest.find(','));
+    const auto named = address ? parse_ip_address(name) : std::nullopt;
+    if (address ? named && IN6_ARE_ADDR_EQUAL(&*named, &*address) : name_matches_host(name, host)) return true;
+    rest.remove_prefix(std::min(rest.size(), name.size() + 1));
+  }
+  return false;
+}
+
+TenantCertificates TenantCertificates::read(std::string_view chain, std::string_view authorities) {
+  const auto own = certificates_in_pem(chain);
+  return {CertificateNames(own.empty() ? "" : to_lower(join(auth::host_names(own.front().get()), ","))),
+          earliest_expiry(own), earliest_expiry(certificates_in_pem(authorities))};
+}
+
+}  // namespace muir::server
