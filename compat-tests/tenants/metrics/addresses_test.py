@@ -49,7 +49,8 @@ class Addresses(unittest.TestCase):
 
     def await_troubles(self, host: Host, wanted: set[str]) -> None:
         def named() -> set[str]:
-            done = subprocess.run([muir_program(), "cluster", "health", "-b", host.broker.address, "-o", "json"], capture_output=True, check=False)
+            done = subprocess.run([muir_program(), "cluster", "health", "-b", host.broker.address, "-o", "json"],
+                                  capture_output=True, check=False)
             return {one["subject"] for one in json.loads(done.stdout)["troubles"] if one["kind"] == "tenant-address"}
         eventually(lambda: f"the troubles are {wanted}, not {named()}", lambda: named() == wanted, pause=0.5)
 
@@ -58,8 +59,9 @@ class Addresses(unittest.TestCase):
                           roles=[BOTH_ROLES, "broker"], first_id=7)
         (port,) = free_ports(1)
         protocols = {"listener.security.protocol.map": SETTINGS["listener.security.protocol.map"].replace("SASL_PLAINTEXT", "SASL_SSL")}
-        first = Host(cluster.nodes[0], **protocols, **self.certificate("wide", "*.kafka.test").key_settings("PEM"), **{"muir.admin.listener": str(port)})
-        second = Host(cluster.nodes[1], **protocols, **self.certificate("other", "plain.kafka.test", "2-plain.kafka.test").key_settings("PEM"))
+        wide, other = self.certificate("wide", "*.kafka.test"), self.certificate("other", "plain.kafka.test", "2-plain.kafka.test")
+        first = Host(cluster.nodes[0], **protocols, **wide.key_settings("PEM"), **{"muir.admin.listener": str(port)})
+        second = Host(cluster.nodes[1], **protocols, **other.key_settings("PEM"))
         self.addCleanup(second.broker.kill)
         self.enterContext(first.broker)
         narrow = self.certificate("narrow", "narrow.kafka.test", "1-NARROW.kafka.test")
@@ -84,7 +86,8 @@ class Addresses(unittest.TestCase):
         self.assertIn("2-narrow.kafka.test", doctor.stdout)
         described = json.loads(first.tenant("describe", "plain", "-o", "json"))
         self.assertEqual(described["hosts"], ["plain.kafka.test", "1-plain.kafka.test", "2-plain.kafka.test"])
-        self.assertEqual([described["settings"][f"broker.{which}.host"] for which in (7, 8, "next")], [f"{n}-plain.kafka.test" for n in (1, 2, 3)])
+        self.assertEqual([described["settings"][f"broker.{which}.host"] for which in (7, 8, "next")],
+                         [f"{n}-plain.kafka.test" for n in (1, 2, 3)])
 
         first.tenant("alter", "narrow", *(f"--set={one}" for one in own(self.certificate("any", "*.kafka.test"))))
         first.tenant("alter", "nameless", "--set", "advertised.host={node}-nameless.kafka.test")
@@ -101,9 +104,11 @@ class Addresses(unittest.TestCase):
         narrow = self.certificate("narrow", "acme.kafka.test", "1-acme.kafka.test")
         settings = {"muir.admin.listener": str(port), "muir.tenants.listeners": "SSL", "muir.proxy.node.ids": "1-2",
                     **self.authority.server("proxy").key_settings("PEM")}
-        proxy = self.enterContext(Proxy(self.folder / "proxy", f"127.0.0.1:{free_ports(1)[0]}", settings | keys(narrow), listeners={"SSL": "SSL"}))
+        proxy = self.enterContext(Proxy(self.folder / "proxy", f"127.0.0.1:{free_ports(1)[0]}", settings | keys(narrow),
+                                        listeners={"SSL": "SSL"}))
         eventually("the proxy has a trouble", lambda: scrape(port).value("muir_troubles", kind="tenant-address") == 1)
-        self.assertEqual(scrape(port).value(EXPIRY, tenant="acme", use="server"), min(map(expiry_of, (narrow.certificate, self.authority.certificate))))
+        self.assertEqual(scrape(port).value(EXPIRY, tenant="acme", use="server"),
+                         min(map(expiry_of, (narrow.certificate, self.authority.certificate))))
         proxy.reload(settings | keys(self.certificate("any", "*.kafka.test")))
         eventually("it has ended", lambda: scrape(port).value("muir_troubles", kind="tenant-address") == 0)
 

@@ -116,11 +116,13 @@ class OneBroker(unittest.TestCase):
         begin = now_ms() + 3 * RESOLUTION_MS
         period, described = final_usage(self.host, begin, begin + 1000), self.host.describe("acme")
         for kind in ("stored", "remote"):
-            self.assertAlmostEqual(figures(period, f"{kind}.byte.hours")[0], int(described[f"usage.{kind}.bytes"]) * 1000 / HOUR_MS, delta=1)
+            wanted = int(described[f"usage.{kind}.bytes"]) * 1000 / HOUR_MS
+            self.assertAlmostEqual(figures(period, f"{kind}.byte.hours")[0], wanted, delta=1)
 
     def check_arguments(self) -> None:
-        for query, words in (({"from": "yesterday"}, "from must be"), ({"to": "1800000000"}, "to must be"), ({"from": "2027-02-30"}, "from must"),
-                             ({"from": "2027-02-01", "to": "2027-01-01"}, "later than"), ({"tenant": ""}, "tenant must")):
+        for query, words in (({"from": "yesterday"}, "from must be"), ({"to": "1800000000"}, "to must be"),
+                             ({"from": "2027-02-30"}, "from must"), ({"tenant": ""}, "tenant must"),
+                             ({"from": "2027-02-01", "to": "2027-01-01"}, "later than")):
             status, result = self.api.call("GET", "usage", **query)
             self.assertEqual((status, words in result["error"]), (400, True), result)
         early = self.api.get("usage", **{"from": "2020-01-01", "to": "2020-02-01T00:00:00+01:00"})
@@ -213,7 +215,8 @@ class ThreeBrokers(unittest.TestCase):
         def need_replicas(count: int) -> None:
             with contextlib.closing(host.client()) as staff:
                 staff.must("IncrementalAlterConfigs", resources=[
-                    {"resource_type": 2, "resource_name": "__muir_usage", "configs": [{"name": "min.insync.replicas", "value": str(count)}]}])
+                    {"resource_type": 2, "resource_name": "__muir_usage",
+                     "configs": [{"name": "min.insync.replicas", "value": str(count)}]}])
 
         need_replicas(3)
         with concurrent.futures.ThreadPoolExecutor() as threads:
