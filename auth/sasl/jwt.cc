@@ -88,7 +88,8 @@ bool has_claim(const json::object& claims, std::string_view name, std::string_vi
 
 bool is_for_us(const json::object& claims, const JwtRules& rules) {
   if (rules.audiences.empty()) return rules.any_audience || !claims.contains("aud");
-  return std::ranges::any_of(rules.audiences, [&](const std::string& ours) { return has_claim(claims, "aud", ours); });
+  const auto is_named = [&](const std::string& ours) { return has_claim(claims, rules.audience_claim, ours); };
+  return std::ranges::any_of(rules.audiences, is_named);
 }
 
 // Returns whether the scope is a text, or an array of distinct texts, none of them blank.  Another type counts as none.

@@ -23,6 +23,7 @@ struct JwtRules {
   std::chrono::seconds clock_skew{30};
   // The name of a claim, and a text that the claim must be or list.
   std::optional<std::pair<std::string, std::string>> expected_claim{};
+  std::string audience_claim = "aud";
 };
 
 struct JwtClaims {

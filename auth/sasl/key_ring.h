@@ -29,20 +29,30 @@ class KeyRing {
   // Whether the caller shall fetch now, for a token with this key id, and then call end_fetch().
   bool begin_fetch(std::string_view key_id, Instant now) {
     const auto have = keys();
-    const bool is_fresh = have != nullptr && now - fetched_at_.load() < intervals_.refresh;
-    if (is_fresh && (key_id.empty() || have->has(key_id))) return false;
-    if (now - tried_at_.load() < intervals_.retry_min || is_fetching_.exchange(true)) return false;
+    const bool is_unknown = have != nullptr && !key_id.empty() && !have->has(key_id);
+    if (have != nullptr && !is_unknown && now - fetched_at_.load() < intervals_.refresh) return false;
+    const Instant due = is_unknown && !has_failed() ? next_search_at() : tried_at_.load() + intervals_.retry_min;
+    if (now < due || is_fetching_.exchange(true)) return false;
     tried_at_.store(now);
+    if (is_unknown) searched_at_.store(now);
     return true;
   }
 
   bool is_fetching() const { return is_fetching_.load(); }
+  bool has_failed() const { return has_failed_.load(); }  // The last fetch that has ended.
+
+  // Returns whether keys() come from a fetch that began at `time` or later.
+  bool has_fetched_since(Instant time) const { return fetched_at_.load() >= time; }
+
+  // Returns when an unknown key id may cause the next fetch, unless the last one has failed.
+  Instant next_search_at() const { return searched_at_.load() + intervals_.retry_min; }
 
   // What came, or null: then the old ones stay.
-  void end_fetch(std::shared_ptr<const JsonWebKeys> keys, Instant now) {
+  void end_fetch(std::shared_ptr<const JsonWebKeys> keys) {
+    has_failed_.store(keys == nullptr);
     if (keys != nullptr) {
       keys_.store(std::move(keys));
-      fetched_at_.store(now);
+      fetched_at_.store(tried_at_.load());
     }
     is_fetching_.store(false);
   }
@@ -52,7 +62,9 @@ class KeyRing {
   LockedPointer<JsonWebKeys> keys_;
   std::atomic<Instant> fetched_at_{Instant()};
   std::atomic<Instant> tried_at_{Instant() - std::chrono::hours(24)};
+  std::atomic<Instant> searched_at_{tried_at_.load()};
   std::atomic<bool> is_fetching_{false};
+  std::atomic<bool> has_failed_{false};
 };
 
 }  // namespace muir::auth

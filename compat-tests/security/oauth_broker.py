@@ -10,6 +10,7 @@ from harness.security.raw_login import authenticate, handshake, metadata_request
 from harness.security.sasl_broker import SaslBroker
 
 INVALID = '{"status":"invalid_token"}'
+UNAVAILABLE = "Authentication failed: the authorization server is unavailable; try again later."
 PREFIX = "listener.name.sasl_plaintext.oauthbearer"
 
 

@@ -13,7 +13,7 @@ import unittest.mock
 
 from harness.broker_process import default_kind
 from harness.security.issuer import Issuer
-from security.oauth_broker import INVALID, PREFIX, OAuthBroker, TokenLogins
+from security.oauth_broker import INVALID, PREFIX, UNAVAILABLE, OAuthBroker, TokenLogins
 
 GROUP = "00000000-0000-0000-0000-000000000000"
 IS_MUIR = default_kind() == "muir"
@@ -84,7 +84,7 @@ class IssuerKeys(TokenLogins):
     @unittest.skipUnless(IS_MUIR, "Apache Kafka does not start")
     def test_a_failure_names_the_status(self) -> None:
         self.start_broker(self.proxy() + "/other")
-        self.assertEqual(self.log_in(self.issuer.token())[1], INVALID)
+        self.assertEqual(self.log_in(self.issuer.token())[1], UNAVAILABLE)
         self.assertIn("the server responded with status 503 Service Unavailable", self.broker.log.read_text())
 
     def test_keys_are_read_in_every_form(self) -> None:

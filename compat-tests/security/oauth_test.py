@@ -15,7 +15,7 @@ from harness.security.certificates import Authority
 from harness.security.issuer import Issuer
 from harness.security.logins import OAUTH_LOGIN_HANDLER, OAUTH_MODULE, all_ok, java_logins
 from harness.security.raw_login import SASL_AUTHENTICATION_FAILED
-from security.oauth_broker import INVALID, OAuthBroker, TokenLogins
+from security.oauth_broker import INVALID, UNAVAILABLE, OAuthBroker, TokenLogins
 
 ROTATION_SECONDS_MAX = 20
 
@@ -138,7 +138,7 @@ class OAuthByHttps(TokenLogins):
 
     def test_keys_come_from_no_other(self):
         issuer = self.broker_with_keys_of("stranger")
-        self.assertEqual(self.log_in(issuer.token())[1], INVALID)
+        self.assertEqual(self.log_in(issuer.token())[1], UNAVAILABLE)
         self.assertIn("The keys of a token issuer cannot be fetched", self.broker.log.read_text())
 
 

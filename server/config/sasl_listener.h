@@ -36,6 +36,7 @@ struct SaslListenerConfig {
     std::string jwks_url;  // sasl.oauthbearer.jwks.endpoint.url
     auth::JwtRules rules;
     std::shared_ptr<auth::KeyRing> keys;
+    std::string trusted_pem{};  // The CAs that may certify jwks_url.  Empty: those of the system.
   };
 
   // As whom GSSAPI takes tickets, and who the clients are that show them.

@@ -67,8 +67,10 @@ std::shared_ptr<const SaslListenerConfig> listener() {
   constexpr std::chrono::hours kNever{24 * 365};
   auto keys = std::make_shared<auth::KeyRing>(auth::KeyRing::Intervals{kNever, kNever});
   const Instant now = ManualClock().now();
-  static_cast<void>(keys->begin_fetch("", now));
-  keys->end_fetch(std::make_shared<auth::JsonWebKeys>(*auth::JsonWebKeys::parse("{\"keys\":[]}")), now);
+  for (const std::string_view key_id : {"", "unknown"}) {  // Then no token causes a fetch.
+    static_cast<void>(keys->begin_fetch(key_id, now));
+    keys->end_fetch(std::make_shared<auth::JsonWebKeys>(*auth::JsonWebKeys::parse("{\"keys\":[]}")));
+  }
   config->oauth = SaslListenerConfig::OAuth{"", {}, std::move(keys)};
   return config;
 }
@@ -123,15 +125,16 @@ class UnauthenticatedClient {
     session.sasl = std::make_shared<SaslSession>(broker.sasl);
     auto transport = std::make_unique<FakeTransport>(broker.shard);
     peer_ = transport.get();
-    const Connection::Limits limits{.frame_bytes_max = kFrameBytesMax,
-                                    .unauthenticated_frame_bytes_max = kFrameBytesMax,
-                                    .idle_max = std::chrono::minutes(10),
-                                    .authentication_max = kAuthenticationMax,
-                                    .request_progress_max = std::chrono::seconds(30),
-                                    .response_progress_max = std::chrono::seconds(30)};
+    static const Connection::Limits kLimits{.frame_bytes_max = kFrameBytesMax,
+                                            .unauthenticated_frame_bytes_max = kFrameBytesMax,
+                                            .idle_max = std::chrono::minutes(10),
+                                            .authentication_max = kAuthenticationMax,
+                                            .request_progress_max = std::chrono::seconds(30),
+                                            .response_progress_max = std::chrono::seconds(30)};
     run_on(broker.shard, [&] {
-      connection_ = std::make_unique<Connection>(broker.begin, std::move(session), std::move(transport),
-                                                 Connection::Memory{broker.pool, broker.requests, broker.held}, limits);
+      connection_ =
+          std::make_unique<Connection>(broker.begin, std::move(session), std::move(transport),
+                                       Connection::Memory{broker.pool, broker.requests, broker.held}, kLimits);
       tasks_.spawn("connection", run(*connection_));
     });
   }

@@ -28,7 +28,8 @@ std::string_view note_success(RequestContext& ctx) {
 
 Result<EncodedResponse> refuse_login(RequestContext& ctx, std::string_view why) {
   wire::SaslAuthenticateResponse response;
-  response.error_code = ErrorCode::SASL_AUTHENTICATION_FAILED;
+  response.error_code =
+      is_temporary_refusal(why) ? ErrorCode::NETWORK_EXCEPTION : ErrorCode::SASL_AUTHENTICATION_FAILED;
   response.error_message = why;
   ctx.session().is_closed = true;
   return encode_response(ctx, response);

@@ -1,5 +1,7 @@
 #include "server/request/tenancy.h"
 
+#include "server/metadata/metadata_image.h"
+#include "server/request/client_proof.h"
 #include "server/tenancy/tenant/tenant_cache.h"
 #include "server/tenancy/tenant/tenant_security.h"
 #include "server/tenancy/tenant/tenant_session.h"
@@ -8,7 +10,6 @@ namespace muir::server {
 namespace {
 
 constexpr std::string_view kDeleted = "This cluster has been deleted.";
-constexpr std::string_view kTooManyConnections = "This cluster has reached its limit of connections.";
 
 void use(Session& session, std::shared_ptr<const Tenant> tenant) {
   if (tenant.get() == session.tenant) return;
@@ -34,36 +35,67 @@ bool has_same_verifiers(const Session& session, const Tenant* owner) {
   return !tenancy.issuer_id || *tenancy.issuer_id == issuer_id_of(owner);
 }
 
-// Chooses the tenant for an authenticated client.  A connection never moves from one tenant to another.
-std::string_view choose(const TenantSet& tenants, Session& session, const auth::Principal& principal) {
-  TenantSession& tenancy = *session.tenancy;
+bool is_revoked_by(const Tenant* owner, const Session& session) {
+  const TenantSecurity* const security = security_of(owner);
+  return security != nullptr && session.proof != nullptr && security->revokes(session.proof->certificates);
+}
+
+bool has_lost_password(const Tenant& tenant, const Session& session) {
+  if (session.proof == nullptr || !session.proof->password || !has_users_of_tenant(session)) return false;
+  return !session.proof->password->holds_in(tenant.access()->scram);
+}
+
+using TenantVerdict = BasicResult<TenantSet::Choice, std::string_view>;
+
+// Finds the tenant of an authenticated client.  A connection never moves from one tenant to another.
+TenantVerdict find_admitting(const TenantSet& tenants, const Session& session, const auth::Principal& principal) {
+  const TenantSession& tenancy = *session.tenancy;
   const TenantSet::Choice by_address = tenancy.delegated_from
                                            ? TenantSet::Choice{tenants.find(tenancy.tenant->name()), true}
                                            : tenants.by_address(session.listener_name, session.server_name);
   if (!has_same_verifiers(session, by_address.tenant.get())) return kSecurityChanged;
+  if (!tenancy.delegated_from && is_revoked_by(by_address.tenant.get(), session)) return kCertificateRevoked;
   const std::shared_ptr<const Tenant> tenant = by_address.tenant ? by_address.tenant : tenants.by_principal(principal);
   const bool is_own_user = tenancy.is_own_user && by_address.tenant;
   if (!tenant || !(by_address.is_by_listener || is_own_user || tenant->admits(principal))) return kNotOfThisTenant;
   if (tenancy.tenant && tenancy.tenant->cluster_id() != tenant->cluster_id()) return kNotOfThisTenant;
   if (!is_in_networks(*tenant, session)) return kNotInNetworks;
   if (tenant->settings().state == TenantState::deleting) return kDeleted;
-  if (!tenancy.count_connection(*tenant, by_address.is_by_listener)) return kTooManyConnections;
-  use(session, tenant);
+  if (has_lost_password(*tenant, session)) return kPasswordRemoved;
+  if (tenancy.was_active && !tenant->is_active()) return kTenantSuspended;
+  return TenantSet::Choice{tenant, by_address.is_by_listener};
+}
+
+// Before the login, only the address is known.  It may have no tenant.
+TenantVerdict find_by_address(const TenantSet& tenants, const Session& session) {
+  TenantSet::Choice choice = tenants.by_address(session.listener_name, session.server_name);
+  const Tenant* const tenant = choice.tenant.get();
+  // A login in progress must not be finished with the users of one tenant and then count for another.
+  const bool has_begun = session.tenancy->version != 0;
+  const bool is_same = tenant != nullptr
+                           ? session.tenant != nullptr && session.tenant->cluster_id() == tenant->cluster_id()
+                           : session.tenant == nullptr;
+  if (has_begun && !is_same) return kNotOfThisTenant;
+  if (!has_same_verifiers(session, tenant)) return kSecurityChanged;
+  if (is_revoked_by(tenant, session)) return kCertificateRevoked;
+  if (tenant != nullptr && !is_in_networks(*tenant, session)) return kNotInNetworks;
+  return choice;
+}
+
+std::string_view choose(const TenantSet& tenants, Session& session, const auth::Principal& principal) {
+  const TenantVerdict choice = find_admitting(tenants, session, principal);
+  if (!choice) return choice.error();
+  if (!session.tenancy->count_connection(*choice->tenant, choice->is_by_listener)) return kTooManyConnections;
+  session.tenancy->was_active = choice->tenant->is_active();
+  use(session, choice->tenant);
   return {};
 }
 
-// Before the login, only the address is known.
 std::string_view choose_by_address(const TenantSet& tenants, Session& session) {
-  std::shared_ptr<const Tenant> tenant = tenants.by_address(session.listener_name, session.server_name).tenant;
-  // A login in progress must not be finished with the users of one tenant and then count for another.
-  const bool has_begun = session.tenancy->version != 0;
-  const bool is_same = tenant ? session.tenant != nullptr && session.tenant->cluster_id() == tenant->cluster_id()
-                              : session.tenant == nullptr;
-  if (has_begun && !is_same) return kNotOfThisTenant;
-  if (!has_same_verifiers(session, tenant.get())) return kSecurityChanged;
-  if (tenant && !is_in_networks(*tenant, session)) return kNotInNetworks;
-  session.tenancy->is_by_address = tenant != nullptr;
-  use(session, std::move(tenant));
+  const TenantVerdict choice = find_by_address(tenants, session);
+  if (!choice) return choice.error();
+  session.tenancy->is_by_address = choice->tenant != nullptr;
+  use(session, choice->tenant);
   return {};
 }
 
@@ -96,6 +128,15 @@ std::string_view admit_to_tenant(Services& services, Session& session, const aut
   std::string_view refusal = session.is_authenticated ? std::string_view() : choose_by_address(*tenants, session);
   if (refusal.empty()) refusal = choose(*tenants, session, principal);
   return refusal.empty() && !session.tenant->is_active() ? kTenantSuspended : refusal;
+}
+
+std::string_view lost_admission(const TenantSet& tenants, const Session& session, const auth::Principal* proved) {
+  const TenantVerdict choice =
+      proved != nullptr ? find_admitting(tenants, session, *proved) : find_by_address(tenants, session);
+  if (!choice) return choice.error();
+  if (proved != nullptr || !choice->tenant) return {};
+  if (session.tenancy->tenant->is_active() && !choice->tenant->is_active()) return kTenantSuspended;
+  return has_lost_password(*choice->tenant, session) ? kPasswordRemoved : std::string_view();
 }
 
 bool has_tenant_by_address(const Session& session) {

@@ -66,6 +66,8 @@ Result<> send_first(Transport& socket, OwnedBytes header) {
   return ok();
 }
 
+constexpr std::string_view kHandshakeWith = "TLS handshake with ";
+
 Task<NodeResult<>> expect_cluster(NodeConnection& connection, std::string_view cluster_id, milliseconds timeout) {
   wire::MetadataRequest request;
   request.topics.emplace();
@@ -122,9 +124,11 @@ Task<NodeResult<std::unique_ptr<Transport>>> NodeDialer::establish(const NodeAdd
   }
   const bool is_tls_error = has_tls && shaken.error().category() != boost::system::system_category();
   if (is_tls_error) count_event(ChannelEvent::failed_logins);
-  const std::string what = is_tls_error ? "TLS handshake with " : "cannot connect to ";
+  const std::string what(is_tls_error ? kHandshakeWith : "cannot connect to ");
+  // A node that is starting, or at a limit, closes the connection without an alert.
+  const bool is_rejected = is_tls_error && shaken.error() != NetErrc::closed_by_peer;
   co_return node_error(
-      is_tls_error ? NodeErrc::login_failed : NodeErrc::unreachable,
+      is_rejected ? NodeErrc::login_failed : NodeErrc::unreachable,
       what + address.to_string() + (is_tls_error ? " failed: " : ": ") + reason_of(shaken.error(), *transport));
 }
 
@@ -191,7 +195,7 @@ Task<NodeResult<std::unique_ptr<Transport>>> NodeDialer::dial(NodeAddress addres
     auto transport = co_await establish(address, where, attempt, client);
     if (transport) co_return std::move(*transport);
     // A failed handshake tells more than a refusal at another address.
-    if (why.code != NodeErrc::login_failed) why = transport.error();
+    if (!why.message.starts_with(kHandshakeWith)) why = transport.error();
     if (attempt.is_aborted_) break;
   }
   co_return why;

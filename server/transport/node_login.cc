@@ -111,8 +111,10 @@ class LoginExchange {
     session_lifetime_ = std::chrono::milliseconds(response.session_lifetime_ms);
     if (response.error_code == ErrorCode::NONE)
       co_return OwnedBytes(response.auth_bytes.begin(), response.auth_bytes.end());
-    co_return failed(response.error_message ? std::string(*response.error_message)
-                                            : std::string(wire::name(response.error_code)));
+    NodeError error = failed(std::string(response.error_message.value_or(wire::name(response.error_code))));
+    const bool is_temporary = response.error_code == ErrorCode::NETWORK_EXCEPTION;
+    if (is_temporary) error.code = NodeErrc::unreachable;
+    co_return error;
   }
 
   LoginChannel& connection_;

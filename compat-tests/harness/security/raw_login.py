@@ -4,9 +4,11 @@ import base64
 import hashlib
 import hmac
 
+from harness.raw_connection import RawConnection
 from harness.schema_client import request_frame, try_call
 
 ILLEGAL_SASL_STATE, UNSUPPORTED_SASL_MECHANISM, SASL_AUTHENTICATION_FAILED = 34, 33, 58
+NETWORK_EXCEPTION = 13
 
 
 def metadata_request():
@@ -27,6 +29,13 @@ def authenticate(connection, token):
 
 def plain(user, password, authorization_id=""):
     return f"{authorization_id}\0{user}\0{password}".encode()
+
+
+def token_error(connection: RawConnection, token: str) -> int:
+    """The result of a login by OAUTHBEARER.  It acknowledges a rejection, as a client does."""
+    assert handshake(connection, "OAUTHBEARER")[0] == 0
+    error, _, challenge, _ = authenticate(connection, f"n,,\x01auth=Bearer {token}\x01\x01".encode())
+    return int(authenticate(connection, b"\x01")[0] if challenge else error)
 
 
 def log_in(connection, mechanism, user, password, **details):

@@ -17,17 +17,10 @@ from harness.security.raw_login import authenticate, handshake, log_in
 from plugins.authorizers.actions import (ACTIONS, KINDS, SMALL_CLUSTER, WITH_KAFKA, AuthorizerTest, FetchSession, create_topic, is_denied,
                                          may, run_tests, send)
 from harness.security.authorization_server import AuthorizationServer, Request, Response
+from plugins.authorizers.keycloak_messages import FORM, NOT_GRANTED, TOKEN_IS_REJECTED, grants
 from plugins.authorizers.plugin_jars import KEYCLOAK_JARS, with_plugin
 
 PREFIX = "strimzi.authorization."
-FORM = {"audience": "kafka & co", "grant_type": "urn:ietf:params:oauth:grant-type:uma-ticket", "response_mode": "permissions"}
-
-
-def grants(*permissions: str) -> Response:
-    """Each is RESOURCE, or RESOURCE=SCOPE SCOPE..."""
-    parts = (one.partition("=") for one in permissions)
-    return 200, [{"rsname": name, **({"scopes": scopes.split()} if has_scopes else {})} for name, has_scopes, scopes in parts]
-
 
 # Keycloak's response for one user, and its requests.  + is allowed, - is denied, and ? is allowed only by the ACL, which lets
 # everybody read the topic `public`.
@@ -52,10 +45,9 @@ TABLE: list[tuple[Response, str]] = [
     (grants("Group:a:b"), "-read-group:a:b"),
     (grants("Topic:a=", "Topic:b=Fly", "Topic:*"), "-read:a -read:b +read:c"),
     (grants(), "-read:a ?read:public"),
-    ((403, {"error": "access_denied"}), "-read:a ?read:public"),
+    (NOT_GRANTED, "-read:a ?read:public"),
     ((401, {}), "-read:a ?read:public"),
-    ((500, {}), "-read:a ?read:public"),
-    ((200, b"<html>"), "-read:a -read:public"),
+    (TOKEN_IS_REJECTED, "-read:a ?read:public"),
     ((200, [{"scopes": ["Read"]}]), "-read:a -read:public"),
 ]
 
@@ -172,7 +164,7 @@ class KeycloakTest(AuthorizerTest):
         changed, rejected, failing = (self.user(name, grants("Topic:a")) for name in ("changed", "rejected", "failing"))
         session = FetchSession(changed, "a")
         self.assertTrue(not is_denied(session.next()) and may(rejected, "read", "a") and may(failing, "read", "a"))
-        self.responses = {"changed": (403, {}), "rejected": (401, {}), "failing": (500, {})}
+        self.responses = {"changed": NOT_GRANTED, "rejected": TOKEN_IS_REJECTED, "failing": (500, {})}
         self.calls.clear()
         eventually("both are denied", lambda: is_denied(session.next()) and not may(rejected, "read", "a"))
         eventually("a refresh has failed", lambda: self.calls.count("failing") >= 2)
@@ -183,7 +175,8 @@ class KeycloakTest(AuthorizerTest):
             self.start(reuse_grants=reuses, http_retries=2, grants_refresh_period_seconds=0)
             self.calls.clear()
             self.assertTrue(all(may(client, "read", "a") for client in [self.user("alice", grants("Topic:a")), self.user("alice")] * 3))
-            self.assertFalse(may(self.user("failing", (500, {})), "read", "a") or may(self.user("rejected", (401, {})), "read", "a"))
+            self.assertIsNone(self.user("failing", (500, {})).call("Metadata", 12))
+            self.assertFalse(may(self.user("rejected", TOKEN_IS_REJECTED), "read", "a"))
             self.assertEqual(self.calls, ["alice"] * (1 if reuses else 2) + ["failing"] * 3 + ["rejected"])
 
     def test_a_hanging_server_delays_neither_other_users_nor_the_stop(self) -> None:
@@ -196,9 +189,11 @@ class KeycloakTest(AuthorizerTest):
         self.broker.stop()
         self.assertEqual({client.connection.receive() for client in waiting}, {None})
 
-    def test_a_dead_server_denies(self) -> None:
-        self.start(token_endpoint_uri=f"{self.server.url}/hang", connect_timeout_seconds=1, read_timeout_seconds=1)
-        self.assertFalse(may(self.user("alice"), "read", "a"))
+    def test_a_failing_server_closes_the_connection_and_allows_nothing(self) -> None:
+        self.start(connect_timeout_seconds=1, read_timeout_seconds=1)
+        for name, response in (("hanging", None), ("down", (503, {})), ("busy", (429, {})), ("page", (200, b"<html>"))):
+            self.assertIsNone(self.user(name, response).call("CreateTopics", 4, **ACTIONS["create"][2]("a")), name)
+        create_topic(self.user("down", grants("Topic:a")), "a")
 
     def test_wrong_settings_stop_the_start(self) -> None:
         for key, value in (("token.endpoint.uri", "keycloak"), ("client.id", ""), ("reuse.grants", "maybe"), ("http.retries", "-1"),

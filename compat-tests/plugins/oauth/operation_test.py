@@ -11,7 +11,7 @@ import unittest
 from typing import Any
 
 from harness.broker_process import muir_program
-from harness.polling import eventually
+from harness.polling import eventually, last_result
 from harness.proxy_process import Proxy
 from harness.raw_connection import RawConnection
 from harness.schema_client import Client, call_once, request_frame
@@ -116,9 +116,9 @@ class Handlers(unittest.TestCase):
         self.server.published = ["key-2"]
         new = bearer(self.server.issuer.token("key-2", self.server.claims()))
         for _ in range(50):
-            self.assertEqual(broker.verdict("PAUSED", new), REJECTED)
+            self.assertEqual(broker.verdict("PAUSED", new), UNAVAILABLE)
         eventually("the removed key is rejected", lambda: broker.verdict("TIMED", self.alice) == REJECTED)
-        eventually("the new key is accepted", lambda: broker.verdict("ASKED", new) == "alice")
+        self.assertEqual(last_result(lambda: broker.verdict("ASKED", new), lambda verdict: verdict != UNAVAILABLE), "alice")
         self.assertEqual(self.server.count("/jwks?paused"), 2)  # One for each mechanism.
 
     def test_keys_outlast_an_outage_and_dynamic_settings(self) -> None:
@@ -136,6 +136,12 @@ class Handlers(unittest.TestCase):
         self.assertIn("only in the node's file", alter("listener.name.b.plain.sasl.server.callback.handler.class", PLAIN_HANDLER))
         eventually("a fetch fails", lambda: "cannot be fetched" in broker.log.read_text())
         self.assertEqual(broker.verdict("A", self.alice), "alice")
+        self.assertEqual(broker.verdict("A", bearer(self.server.issuer.token("new", signed_by="key-1"))), UNAVAILABLE)
+
+    def test_a_wrong_secret_of_the_broker_is_not_the_fault_of_a_client(self) -> None:
+        broker = self.start({"A": self.opaque | {"client.secret": "old", "http.retries": "3"}})
+        self.assertEqual(broker.verdict("A", bearer(self.server.opaque())), UNAVAILABLE)
+        self.assertEqual(self.server.count("/introspect"), 1)
 
     @unittest.skipUnless(os.environ.get("MUIR_WAIT_FOR_EXPIRY"), "keys last at least 61 s")
     def test_keys_expire(self) -> None:

@@ -16,8 +16,13 @@ namespace muir::server {
 namespace {
 
 constexpr std::size_t kGrantsResponseBytesMax = 4 << 20;
-constexpr int kTokenIsRejected = 401;
 constexpr int kNothingIsGranted = 403;
+
+// Returns whether a call without grants says nothing about the user.  It has no status if there was no valid response.
+bool is_outage(std::optional<int> status) { return !status || *status >= 500 || *status == 408 || *status == 429; }
+
+// Keycloak responds to a revoked token with 400.
+bool is_token_rejected(std::optional<int> status) { return status == 400 || status == 401; }
 
 // The grants decide every action, so there is nothing more to load.
 struct KeycloakVerdicts final : Verdicts {
@@ -37,11 +42,11 @@ struct KeycloakVerdicts final : Verdicts {
   }
 
   std::uint64_t version() const override { return known.version << 8 | static_cast<std::uint8_t>(otherwise); }
-  bool is_abandoned() const override { return has_no_call; }
+  bool is_abandoned() const override { return is_server_unavailable; }
 
   GrantsCache::Versioned known;
   Verdict otherwise = Verdict::denied;  // For what is not granted.
-  bool has_no_call = false;
+  bool is_server_unavailable = false;
 };
 
 class KeycloakAuthorizer final : public RemoteAuthorizer {
@@ -81,11 +86,8 @@ class KeycloakAuthorizer final : public RemoteAuthorizer {
     const bool has_run = co_await calls_.run(user, job);
     if (!has_run) log_failure("too many calls are waiting");
     verdicts->known = fetched.known;
-    // As in the plug-in, the ACLs still count after an error status, but not if there was no valid response.
-    if (fetched.known.grants == nullptr && !fetched.error_status) {
-      verdicts->otherwise = Verdict::denied_on_error;
-      verdicts->has_no_call = !has_run || calls_.is_stopped();
-    }
+    verdicts->is_server_unavailable = fetched.known.grants == nullptr && is_outage(fetched.error_status);
+    if (verdicts->is_server_unavailable) verdicts->otherwise = Verdict::denied_on_error;
     co_return verdicts;
   }
 
@@ -101,7 +103,7 @@ class KeycloakAuthorizer final : public RemoteAuthorizer {
   // After any other failure the user keeps the earlier grants.
   void refresh_until_stopped() {
     while (const auto due = cache_.begin_refresh(calls_.stop_token())) {
-      if (refreshes() && fetch(due->user, due->token).error_status == kTokenIsRejected) cache_.remove_grants(due->user);
+      if (refreshes() && is_token_rejected(fetch(due->user, due->token).error_status)) cache_.remove_grants(due->user);
       cache_.end_refresh(due->user);
     }
   }
@@ -110,7 +112,7 @@ class KeycloakAuthorizer final : public RemoteAuthorizer {
   Fetched fetch(const std::string& user, const GrantsCache::TokenPtr& token) {
     for (std::int64_t retries = 0;; ++retries) {
       Fetched fetched = fetch_once(user, token);
-      const bool is_final = fetched.known.grants != nullptr || fetched.error_status == kTokenIsRejected;
+      const bool is_final = fetched.known.grants != nullptr || is_token_rejected(fetched.error_status);
       if (is_final || retries == settings_.retries || calls_.is_stopped()) return fetched;
     }
   }

@@ -9,6 +9,8 @@
 #include "auth/sasl/oauth_bearer_exchange.h"
 #include "auth/sasl/plain_exchange.h"
 #include "auth/sasl/scram_exchange.h"
+#include "server/metadata/metadata_cache.h"
+#include "server/request/client_proof.h"
 #include "server/request/login/issuer_keys.h"
 #include "server/request/login/plain_verification.h"
 #include "server/request/login/sasl_session.h"
@@ -72,6 +74,17 @@ void audit_failure(Services& services, const Session& session, const std::string
   services.audit.attempted_login(*tenant, {user, session.client_host, session.sasl->mechanism(), message});
 }
 
+// Anybody reaches the listeners for tenants, and the log also has the lines of the audit.
+bool may_log_failure(const Session& session) {
+  static TenantLineCounts counts;
+  if (session.tenancy == nullptr) return true;
+  const std::uint32_t count = counts.add(session.tenant == nullptr ? "" : session.tenant->name(),
+                                         TenantLineCounts::Kind::failed_login, Shard::current()->clock().now());
+  if (count == AuditLog::kLinesPerSecondMax + 1)
+    log_warn("Dropping log lines for the rest of this second: too many failed authentications", tenant_field(session));
+  return count <= AuditLog::kLinesPerSecondMax;
+}
+
 void count_login(const Session& session, bool has_raw_tokens, Instant now) {
   ShardMetrics* const metrics = shard_metrics();
   if (metrics == nullptr) return;
@@ -90,7 +103,7 @@ Task<SaslOutcome> refuse(Services& services, Session& session, std::string user,
   SaslOutcome outcome;
   outcome.has_failed = true;
   outcome.is_retriable = message == kVerifierUnavailable || message == kIssuerUnavailable ||
-                         message == kTooManyLogins || message == kSecurityChanged;
+                         message == kTooManyLogins || is_temporary_refusal(message);
   outcome.message = std::move(message);
   co_return outcome;
 }
@@ -146,6 +159,12 @@ Task<auth::SaslStep> evaluate_plain(Services& services, Session& session, auth::
   co_return evaluate_on_shard(session, token);
 }
 
+auth::SaslStep issuer_unavailable(std::string_view why) {
+  auth::SaslStep step = auth::SaslStep::failure(std::string(why));
+  step.message = kIssuerUnavailable;
+  return step;
+}
+
 // A tenant chooses the keys of its issuer, and so the time that a signature takes.  Its tokens are verified on the
 // pool.
 Task<auth::SaslStep> evaluate_bearer(Services& services, Session& session, ByteView token, LoginProof& proof) {
@@ -155,7 +174,10 @@ Task<auth::SaslStep> evaluate_bearer(Services& services, Session& session, ByteV
   if (!proof.is_own_user && strimzi_handler_of(session) != nullptr)
     co_return co_await evaluate_with_handler<auth::OAuthBearerExchange>(session, token, proof);
   const auto message = auth::parse_oauth_bearer_message(as_text(token));
-  if (message) co_await refresh_issuer_keys(services, session, message->token);
+  if (message) {
+    const std::string_view why = co_await wait_for_issuer_keys(services, session, message->token);
+    if (!why.empty()) co_return issuer_unavailable(why);
+  }
   if (!proof.is_own_user || !message) co_return evaluate_on_shard(session, token);
   auth::SaslStep step;
   const std::function<void()> verify = [&] { step = session.sasl->exchange().evaluate(token); };
@@ -179,6 +201,17 @@ Task<auth::SaslStep> evaluate(Services& services, Session& session, ByteView tok
   co_return co_await services.login_pool.run(step);
 }
 
+// Drops what only an earlier authentication has proved.  Returns why the credential has ended during this one, if it
+// has.
+std::string_view settle_proof(Services& services, Session& session, bool is_own_user) {
+  if (session.proof == nullptr) return {};
+  const bool is_by_token = session.sasl->identity().is_by_token;
+  if (is_by_token || !is_own_user) session.proof->password.reset();
+  if (!is_by_token) session.proof->token_id.clear();
+  if (!ends_with_credentials(session, closes_on_removal(services))) return {};
+  return removed_from_cluster(*services.metadata.image(), session);
+}
+
 }  // namespace
 
 std::unique_ptr<auth::SaslExchange> begin_exchange(Services& services, Session& session, std::string_view mechanism) {
@@ -193,9 +226,11 @@ std::unique_ptr<auth::SaslExchange> begin_exchange(Services& services, Session& 
 }
 
 Task<void> fail_authentication(Session& session, std::string reason) {
-  log_info("Failed authentication", field("client", session.client()), field("listener", session.listener_name),
-           tenant_field(session), field("mechanism", session.sasl->mechanism()), field("during", session.sasl->what()),
-           field("why", reason));
+  if (may_log_failure(session)) {
+    log_info("Failed authentication", field("client", session.client()), field("listener", session.listener_name),
+             tenant_field(session), field("mechanism", session.sasl->mechanism()),
+             field("during", session.sasl->what()), field("why", reason));
+  }
   count_event(session.listener_name,
               session.sasl->began_again_at() ? ChannelEvent::failed_renewed_logins : ChannelEvent::failed_logins);
   const auto delay = session.sasl->config().failure_delay;
@@ -224,14 +259,16 @@ Task<SaslOutcome> authenticate(Services& services, Session& session, ByteView to
     std::string reason = message;
     co_return co_await refuse(services, session, user, std::move(message), std::move(reason));
   }
-  std::string_view why = admit_to_tenant(services, session, principal, proof.is_own_user);
+  std::string_view why = settle_proof(services, session, proof.is_own_user);
+  const bool is_removed = !why.empty();
+  if (!is_removed) why = admit_to_tenant(services, session, principal, proof.is_own_user);
   if (why.empty() && session.tenancy != nullptr) {
     const bool has_turn = co_await finish_tenant_login(services, session);
     if (!has_turn) why = kTooManyLogins;
   }
   if (!why.empty()) {
     // A client of another tenant or network must not learn that its password is right.
-    const bool is_foreign = why == kNotOfThisTenant || why == kNotInNetworks;
+    const bool is_foreign = why == kNotOfThisTenant || why == kNotInNetworks || why == kPasswordRemoved || is_removed;
     std::string message =
         is_foreign ? wrong_password(session.sasl->what(), session.sasl->mechanism()) : std::string(why);
     co_return co_await refuse(services, session, user, std::move(message), std::string(why));

@@ -48,9 +48,10 @@ OrReason<void> follow(const HttpCallResponse& redirect, urls::url& url) {
 }
 
 OrReason<OwnedBytes> fetch_http(urls::url url, std::size_t bytes_max, std::chrono::steady_clock::time_point deadline,
-                                int redirects_max) {
+                                int redirects_max, const std::string& trusted_pem) {
+  const HttpCall call{.deadline = deadline, .response_bytes_max = bytes_max, .trusted_pem = trusted_pem};
   for (int redirects = 0; redirects <= redirects_max; ++redirects) {
-    const auto response = call_url(std::string(url.buffer()), {.deadline = deadline, .response_bytes_max = bytes_max});
+    const auto response = call_url(std::string(url.buffer()), call);
     if (!response) return response.error().message;
     if (response->status == 200) {
       const ByteView body = as_bytes(response->body);
@@ -66,7 +67,7 @@ OrReason<OwnedBytes> fetch_http(urls::url url, std::size_t bytes_max, std::chron
 }  // namespace
 
 OrReason<OwnedBytes> fetch_url(const std::string& url, std::size_t bytes_max, std::chrono::milliseconds time_limit,
-                               int redirects_max) {
+                               int redirects_max, const std::string& trusted_pem) {
   const auto deadline = std::chrono::steady_clock::now() + time_limit;
   const auto parsed = urls::parse_uri(url);
   if (!parsed) return std::string("the URL is not valid");
@@ -75,7 +76,7 @@ OrReason<OwnedBytes> fetch_url(const std::string& url, std::size_t bytes_max, st
       return read_file(std::string(parsed->encoded_path()), bytes_max, time_limit);
     case urls::scheme::http:
     case urls::scheme::https:
-      return fetch_http(urls::url(*parsed), bytes_max, deadline, redirects_max);
+      return fetch_http(urls::url(*parsed), bytes_max, deadline, redirects_max, trusted_pem);
     default:
       return std::string("the URL's scheme is none of file, http and https");
   }

@@ -14,12 +14,13 @@ namespace muir::server {
 // response.  Blocks the calling thread for at most `time_limit`, including the resolution of the host name: call it on
 // the thread pool.
 //
-// It sends a GET request with HTTP/1.1.  The server's certificate must be issued by one of the system's authorities and
-// name the host.  It follows at most `redirects_max` redirects, and none from https: to http:.  Content of more than
-// `bytes_max` is an error.
+// It sends a GET request with HTTP/1.1.  The server's certificate must name the host, and be issued by an authority in
+// `trusted_pem`, or without that by one of the system's.  It follows at most `redirects_max` redirects, and none from
+// https: to http:.  Content of more than `bytes_max` is an error.
 inline constexpr int kRedirectsMax = 5;
 BasicResult<OwnedBytes, std::string> fetch_url(const std::string& url, std::size_t bytes_max,
-                                               std::chrono::milliseconds time_limit, int redirects_max = kRedirectsMax);
+                                               std::chrono::milliseconds time_limit, int redirects_max = kRedirectsMax,
+                                               const std::string& trusted_pem = {});
 
 // Sends one request to an http: or https: URL, and returns the response with any status.  It follows no redirect, so
 // the headers reach no other server.  Blocks and fails as fetch_url().

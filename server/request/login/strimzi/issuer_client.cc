@@ -86,7 +86,11 @@ TokenResult<std::string> IssuerClient::send(const Request& request, const std::s
   if (response->status == 200 || response->status == 201) return std::move(response->body);
   const std::string why = fmt::format("the server responded with status {}{}", response->status,
                                       response->status / 100 == 3 ? ", and redirects are not followed" : "");
-  return failure_at(request.url, why, !is_rejection(response->status));
+  if (!is_rejection(response->status)) return failure_at(request.url, why);
+  // Without the client's credentials in the request, 401 and 403 are about those of this node.
+  TokenFailure failure = failure_at(request.url, why, !request.client_authorization && response->status != 400);
+  failure.is_rejection = true;
+  return failure;
 }
 
 TokenResult<boost::json::value> IssuerClient::send_with_retries(const Request& request, const std::stop_token& stop) {
@@ -95,7 +99,7 @@ TokenResult<boost::json::value> IssuerClient::send_with_retries(const Request& r
     if (auto object = body ? auth::parse_claims(*body) : std::nullopt) return std::move(*object);
     TokenFailure failure = body ? failure_at(request.url, "the response is not a JSON object") : body.error();
     // A wrong secret must not cost several requests and pauses.
-    if (retries == settings_.http.retries || !failure.is_retriable || stop.stop_requested()) return failure;
+    if (retries == settings_.http.retries || failure.is_rejection || stop.stop_requested()) return failure;
     sleep_unless_stopped(settings_.http.retry_pause, stop);
   }
 }

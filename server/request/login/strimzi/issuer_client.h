@@ -18,6 +18,7 @@ namespace muir::server {
 struct TokenFailure {
   std::string reason;         // For the log.  It has no secret.
   bool is_retriable = false;  // It says nothing about the client's credentials.
+  bool is_rejection = false;  // The server would respond to the same request in the same way.
 };
 
 template <class T>

@@ -33,9 +33,12 @@ TokenResult<SigningKeys::Keys> SigningKeys::current() const {
                       true};
 }
 
-void SigningKeys::refresh_soon() {
+SigningKeys::Search SigningKeys::fetch_since(Instant time, Instant deadline) {
   const std::lock_guard lock(mutex_);
-  if (!std::exchange(is_wanted_, true)) changed_.notify_one();
+  if (fetched_at_ >= time) return Search::done;
+  if (!last_failure_.empty()) return Search::failed;
+  if (tried_at_ < time && !std::exchange(is_wanted_, true)) changed_.notify_one();
+  return paused_until_ < deadline ? Search::pending : Search::failed;
 }
 
 // Runs on the only thread that changes these members.
@@ -61,14 +64,17 @@ void SigningKeys::run(const std::stop_token& stop) {
     const auto pause = fetched ? std::chrono::milliseconds() : backoff.next();
     std::unique_lock lock(mutex_);
     last_failure_ = fetched.error().reason;
+    paused_until_ = now + pause_min;
     if (fetched) {
       keys_ = std::make_shared<const auth::JsonWebKeys>(std::move(*fetched));
+      fetched_at_ = tried_at_;
       expires_at_ = now + settings_.keys.expiry;
       changed_.wait_until(lock, stop, now + settings_.keys.refresh, [this] { return is_wanted_; });
     }
     const auto retry_pause = std::min<std::chrono::milliseconds>(pause, settings_.keys.refresh);
     changed_.wait_until(lock, stop, now + std::max(pause_min, retry_pause), [] { return false; });
     is_wanted_ = false;
+    tried_at_ = std::chrono::steady_clock::now();
   }
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <condition_variable>
+#include <cstdint>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -26,8 +27,11 @@ class SigningKeys {
   // Fails unless a fetch has succeeded within oauth.jwks.expiry.seconds.
   TokenResult<Keys> current() const;
 
-  // Asks for a fetch as soon as oauth.jwks.refresh.min.pause.seconds allows.
-  void refresh_soon();
+  enum class Search : std::uint8_t { done, pending, failed };
+
+  // Asks for keys from a fetch that begins at `time` or later, as soon as oauth.jwks.refresh.min.pause.seconds allows.
+  // Returns `failed` while the last fetch has failed, or if that pause lasts beyond `deadline`.
+  Search fetch_since(Instant time, Instant deadline);
 
  private:
   void run(const std::stop_token& stop);
@@ -38,6 +42,9 @@ class SigningKeys {
   mutable std::mutex mutex_;  // Never held during a fetch.
   std::condition_variable_any changed_;
   Keys keys_;
+  Instant tried_at_{};    // When the last fetch began; not set for the first.
+  Instant fetched_at_{};  // The same for the fetch of keys_.
+  Instant paused_until_{};
   Instant expires_at_{};
   std::string last_failure_;  // Empty after a success.
   bool is_wanted_ = false;

@@ -14,7 +14,8 @@
 namespace muir::server {
 namespace {
 
-constexpr std::chrono::milliseconds kFirstKeysPollInterval{50};
+constexpr std::chrono::milliseconds kSigningKeysPollInterval{50};
+constexpr std::chrono::seconds kNewKeyWaitMax{4};
 
 struct LiveValidators {
   std::mutex mutex;
@@ -58,15 +59,31 @@ TokenValidator::TokenValidator(StrimziHandlerSettings settings) : settings_(std:
   if (settings_.keys.url) keys_ = std::make_unique<SigningKeys>(settings_, client_);
 }
 
+// An unknown key may be a new one.  Only keys that are fetched after the login has begun show that it is wrong.
+Task<TokenResult<void>> TokenValidator::wait_for_key(const WaitingLogin& login, std::string id) {
+  const Clock& clock = Shard::current()->clock();
+  while (!keys_->has_tried() && !login.is_abandoned()) co_await sleep_until(clock.now() + kSigningKeysPollInterval);
+  const Instant began = std::chrono::steady_clock::now(), deadline = began + kNewKeyWaitMax;
+  for (;;) {
+    const auto keys = keys_->current();
+    if (!keys) co_return keys.error();
+    if (id.empty() || (*keys)->has(id)) co_return TokenResult<void>();
+    const SigningKeys::Search search = keys_->fetch_since(began, deadline);
+    const bool is_ignored = std::ranges::count((*keys)->ignored(), id, &auth::JsonWebKeys::IgnoredKey::id) > 0;
+    if (search == SigningKeys::Search::done || is_ignored) co_return TokenResult<void>();
+    const bool is_late = std::chrono::steady_clock::now() > deadline;
+    if (search == SigningKeys::Search::failed || is_late || login.is_abandoned())
+      co_return TokenFailure{"the token's key is unknown, and the issuer's keys were not fetched again", true};
+    co_await sleep_until(clock.now() + kSigningKeysPollInterval);
+  }
+}
+
 TokenVerdict TokenValidator::verify_signed(const std::string& token, const Clock& clock) {
   const auto keys = keys_->current();
   if (!keys) return keys.error();
   const std::string id = auth::jwt_key_id(token);
   const auth::JsonWebKey* const key = (*keys)->find(id);
-  if (key == nullptr) {
-    keys_->refresh_soon();
-    return missing_key(**keys, id);
-  }
+  if (key == nullptr) return missing_key(**keys, id);
   if (key->fits(auth::JwsAlgorithm::EdDSA)) return TokenFailure{"Strimzi's handler accepts only RSA and EC keys"};
   const auto payload = auth::signed_payload(token, *key);
   if (!payload) return TokenFailure{"the token's signature is not valid"};
@@ -92,7 +109,8 @@ Task<TokenVerdict> TokenValidator::validate(const WaitingLogin& login, std::stri
   TokenVerdict verdict = TokenFailure{"the token is not printable ASCII without blanks"};
   if (!is_token_text(token)) co_return verdict;
   if (keys_ != nullptr) {
-    while (!keys_->has_tried() && !login.is_abandoned()) co_await sleep_until(clock.now() + kFirstKeysPollInterval);
+    const auto waited = co_await wait_for_key(login, auth::jwt_key_id(token));
+    if (!waited) co_return waited.error();
     co_return verify_signed(token, clock);
   }
   const IssuerCalls::Work work = [&](const std::stop_token& stop) { verdict = introspect(token, clock, stop); };

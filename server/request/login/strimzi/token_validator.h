@@ -33,6 +33,7 @@ class TokenValidator {
   Task<TokenVerdict> validate_client(const WaitingLogin& login, auth::UserPassword client);
 
  private:
+  Task<TokenResult<void>> wait_for_key(const WaitingLogin& login, std::string id);
   TokenVerdict verify_signed(const std::string& token, const Clock& clock);
   TokenVerdict introspect(const std::string& token, const Clock& clock, const std::stop_token& stop);
 
