@@ -1,4 +1,4 @@
-"""A mock of the Kubernetes API server on loopback, with TLS and a token.  It serves Secrets and ConfigMaps."""
+"""A mock of the Kubernetes API server on loopback, with TLS and a token.  It serves Secrets, ConfigMaps and TokenReviews."""
 
 import base64
 import contextlib
@@ -8,10 +8,13 @@ import pathlib
 import ssl
 import threading
 import uuid
+from typing import Any
 
 from harness.security.certificates import Authority
+from harness.security.issuer import base64url
 
 NAMESPACE = "kafka"  # The namespace of the pod.
+ACCOUNT, ACCOUNT_UID = f"system:serviceaccount:{NAMESPACE}:muir", str(uuid.UUID(int=1))
 HANG = (0, b"")
 
 
@@ -19,7 +22,13 @@ class Handler(http.server.BaseHTTPRequestHandler):
     server: "KubernetesApi"
 
     def do_GET(self) -> None:
-        status, body = self.server.respond(self.path, self.headers.get("Authorization", ""))
+        self.send(*self.server.respond(self.path, self.headers.get("Authorization", "")))
+
+    def do_POST(self) -> None:
+        review = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        self.send(*self.server.review(self.path, self.headers.get("Authorization", ""), review))
+
+    def send(self, status: int, body: bytes) -> None:
         if (status, body) == HANG:
             self.rfile.read()
             return
@@ -46,7 +55,8 @@ class KubernetesApi(http.server.ThreadingHTTPServer):
         self.next_responses: list[tuple[int, bytes]] = []  # Each replaces one response: status and body, or HANG.
         self.requests: list[str] = []
         self.token = uuid.uuid4().hex
-        authority = Authority(folder / "kubernetes-api")
+        self.account_tokens: set[str] = set()  # Those that a TokenReview confirms.
+        authority = self.authority = Authority(folder / "kubernetes-api")
         identity = authority.server("server")
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         tls.load_cert_chain(identity.certificate, identity.key)
@@ -64,6 +74,21 @@ class KubernetesApi(http.server.ThreadingHTTPServer):
     def __exit__(self, *_: object) -> None:
         self.shutdown()
         self.server_close()
+
+    def new_account_token(self) -> str:
+        """Returns a token of the service account `muir`.  Only a TokenReview can verify it."""
+        account = {"namespace": NAMESPACE, "serviceaccount": {"name": "muir", "uid": ACCOUNT_UID}}
+        parts = ({"alg": "RS256"}, {"sub": ACCOUNT, "aud": ["vault"], "kubernetes.io": account}, uuid.uuid4().hex)
+        token = ".".join(base64url(json.dumps(part).encode()) for part in parts)
+        self.account_tokens.add(token)
+        return token
+
+    def review(self, path: str, authorization: str, review: dict[str, Any]) -> tuple[int, bytes]:
+        if (path, authorization) != ("/apis/authentication.k8s.io/v1/tokenreviews", f"Bearer {self.token}"):
+            return 401, b"{}"
+        confirmed = {"authenticated": True, "user": {"username": ACCOUNT, "uid": ACCOUNT_UID}, "audiences": ["vault"]}
+        status = confirmed if review["spec"]["token"] in self.account_tokens else {"error": "invalid bearer token"}
+        return 201, json.dumps(review | {"status": status}).encode()
 
     def respond(self, path: str, authorization: str) -> tuple[int, bytes]:
         self.requests.append(path)

@@ -6,9 +6,11 @@ import os
 import pathlib
 import shutil
 import subprocess
+import urllib.request
 
 CACHE = pathlib.Path(os.environ.get("MUIR_TEST_CACHE", pathlib.Path.home() / ".cache" / "muir-tests"))
 COMPLETE = ".complete"
+FETCH_SECONDS_MAX = 600
 
 
 class CannotPrepare(Exception):
@@ -57,6 +59,15 @@ def expect_sha256(path, wanted):
     seen = hashlib.sha256(pathlib.Path(path).read_bytes()).hexdigest()
     if seen != wanted:
         raise CannotPrepare(f"{path} has the SHA-256 {seen}, not {wanted}")
+
+
+def download(url: str, path: pathlib.Path, sha256: str) -> None:
+    try:
+        with urllib.request.urlopen(url, timeout=FETCH_SECONDS_MAX) as response, open(path, "wb") as file:
+            shutil.copyfileobj(response, file)
+    except OSError as failure:
+        raise CannotPrepare(f"{url}: {failure}") from failure
+    expect_sha256(path, sha256)
 
 
 def kafka_jars(folder):

@@ -4,10 +4,9 @@ import pathlib
 import re
 import shutil
 import subprocess
-import urllib.request
 import zipfile
 
-from harness.test_cache import CannotPrepare, expect_sha256, install_from_conda_forge, made_once
+from harness.test_cache import CannotPrepare, download, install_from_conda_forge, made_once
 
 GO_MIN = (1, 26)
 GO_VERSION = "v0.0.1-go1.26.8.linux-amd64"
@@ -15,7 +14,6 @@ GO_URL = f"https://proxy.golang.org/golang.org/toolchain/@v/{GO_VERSION}.zip"
 GO_SHA256 = "30c2b1bf7dcc88d3eb0a1364e47ddd9128edb3110a30e8a0ef61cd5856b31de7"
 CARGO_MIN = (1, 85)
 OPENJDK_VERSION = "21.0.10"
-FETCH_SECONDS_MAX = 600
 
 
 def version(program, *arguments):
@@ -35,12 +33,7 @@ def go():
 
 def unpack_go(folder):
     archive = folder / "toolchain.zip"
-    try:
-        with urllib.request.urlopen(GO_URL, timeout=FETCH_SECONDS_MAX) as response, open(archive, "wb") as file:
-            shutil.copyfileobj(response, file)
-    except OSError as failure:
-        raise CannotPrepare(f"{GO_URL}: {failure}") from failure
-    expect_sha256(archive, GO_SHA256)
+    download(GO_URL, archive, GO_SHA256)
     with zipfile.ZipFile(archive) as packed:
         packed.extractall(folder)
     for pattern in ("bin/*", "pkg/tool/*/*"):  # A zip of the module proxy keeps no permissions.

@@ -7,6 +7,16 @@
 namespace muir::server {
 namespace {
 
+std::string transit_auth_value(const BrokerConfig& config, const std::string& name) {
+  return config.value("muir.encryption.transit.auth." + name).value_or("");
+}
+
+// Returns the URL of an engine up to and including /v1/.  A host may have that name too.
+std::string api_url_of(const std::string& url) {
+  constexpr std::string_view kVersion = "/v1/";
+  return url.substr(0, url.find(kVersion, url.find("//") + 2) + kVersion.size());
+}
+
 ConfigResult<> check_transit_settings(const TransitSettings& transit) {
   static const re2::RE2 kUrl(
       R"(https?://(?:[\w.-]+|\[[0-9a-fA-F:.]+\])(?::(\d{1,5}))?(?:/[\w.~-]+)*/v1(?:/[\w.~-]+)+)");
@@ -19,11 +29,39 @@ ConfigResult<> check_transit_settings(const TransitSettings& transit) {
     return invalid_config("muir.encryption.transit.url must name the engine, as in https://HOST:8200/v1/transit");
   if (!re2::RE2::FullMatch(transit.url, kProtected))
     return invalid_config("muir.encryption.transit.url must use https unless the server is on loopback");
-  if (transit.token_file.empty())
-    return invalid_config("muir.encryption.transit.url needs muir.encryption.transit.token.file");
   if (!re2::RE2::FullMatch(transit.key_prefix, kPrefix))
     return invalid_config(
         "muir.encryption.transit.key.prefix may have letters, digits and '_', and after these '.' and '-'");
+  return {};
+}
+
+// `transit.url` is valid.
+ConfigResult<> read_transit_login(const BrokerConfig& config, TransitSettings& transit) {
+  constexpr std::string_view kServiceAccountToken = "/var/run/secrets/kubernetes.io/serviceaccount/token";
+  static const re2::RE2 kPath(R"(((?:\w[\w.~-]*/)*?)auth(?:/\w[\w.~-]*)+)");
+  const std::string method = transit_auth_value(config, "method"), api = api_url_of(transit.url);
+  const bool is_by_token = method == "token", is_approle = method == "approle";
+  std::string path = transit_auth_value(config, "path"), name_space;
+  if (path.empty()) path = "auth/" + method;
+  if (!re2::RE2::FullMatch(path, kPath, &name_space))
+    return invalid_config("muir.encryption.transit.auth.path must be a path below /v1/, as in auth/approle");
+  transit.renewal_url = api + name_space + "auth/token/renew-self";
+  TransitLogin login{api + path + "/login", is_approle ? "role_id" : "role", is_approle ? "secret_id" : "jwt",
+                     transit_auth_value(config, "role"), transit_auth_value(config, "secret.file")};
+  if (is_by_token && (!login.role.empty() || !login.secret_file.empty()))
+    return invalid_config(
+        "A role or a secret for Vault needs muir.encryption.transit.auth.method=approle or kubernetes");
+  if (is_by_token && transit.token_file.empty())
+    return invalid_config(
+        "muir.encryption.transit.url needs muir.encryption.transit.token.file or muir.encryption.transit.auth.method");
+  if (is_by_token) return {};
+  const std::string needs = "muir.encryption.transit.auth.method=" + method + " needs ";
+  if (!transit.token_file.empty()) return invalid_config(needs + "no muir.encryption.transit.token.file: remove one");
+  if (login.role.empty()) return invalid_config(needs + "muir.encryption.transit.auth.role");
+  if (login.secret_file.empty() && is_approle)
+    return invalid_config(needs + "muir.encryption.transit.auth.secret.file");
+  if (login.secret_file.empty()) login.secret_file = kServiceAccountToken;
+  transit.login = std::move(login);
   return {};
 }
 
@@ -42,9 +80,10 @@ ConfigResult<std::optional<EncryptionSettings>> EncryptionSettings::from(const B
                           config.value("muir.encryption.transit.ca.file").value_or(""),
                           config.value("muir.encryption.transit.key.prefix").value_or(""),
                           duration("muir.encryption.transit.timeout.ms")};
-  if (!transit.url.empty() || !transit.token_file.empty()) {
+  if (!transit.url.empty() || !transit.token_file.empty() || transit_auth_value(config, "method") != "token") {
     if (transit.url.ends_with('/')) transit.url.pop_back();
     if (const auto checked = check_transit_settings(transit); !checked) return checked.error();
+    if (const auto read = read_transit_login(config, transit); !read) return read.error();
     settings.transit = std::move(transit);
   }
   if (settings.key_dir.empty() && settings.key_command.empty() && !settings.transit)

@@ -3,11 +3,21 @@
 #include <chrono>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "server/config/broker_config.h"
 
 namespace muir::server {
+
+// The keys `muir.encryption.transit.auth.*`: how a broker gets a token by AppRole or Kubernetes.
+struct TransitLogin {
+  std::string url;
+  std::string_view role_field;  // The names of the next two in the request.
+  std::string_view secret_field;
+  std::string role;
+  std::string secret_file;
+};
 
 // The keys `muir.encryption.transit.*`: the transit engine of Vault or OpenBao.
 struct TransitSettings {
@@ -16,6 +26,8 @@ struct TransitSettings {
   std::string ca_file;  // May be empty.
   std::string key_prefix;
   std::chrono::milliseconds timeout{};
+  std::string renewal_url{};
+  std::optional<TransitLogin> login{};  // Replaces token_file.
 };
 
 // The keys `muir.encryption.*` of a broker: where the keys of encrypted tenants come from

@@ -2,6 +2,7 @@
 
 It is Vault or OpenBao if TRANSIT_SERVER names the program, or if `vault` or `bao` is on PATH.  Otherwise, and with
 TRANSIT_SERVER=mock, it is a mock of the same HTTP API.  The tests control both only by that API and by pause().
+TRANSIT_SERVER=conda-forge fetches a pinned Vault.
 """
 
 import base64
@@ -18,21 +19,31 @@ import signal
 import ssl
 import subprocess
 import threading
+import time
 from collections.abc import Iterator
 from typing import Any
 
 from harness.broker_process import die_with_parent
 from harness.free_ports import free_ports
+from harness.kubernetes_api import KubernetesApi
 from harness.polling import eventually
 from harness.raw_connection import accepts_connections
 from harness.security.certificates import Authority, Identity
+from harness.security.vault_program import vault_program
 
 Json = dict[str, Any]
 POLICY = "".join(f'path "transit/{operation}/muir-*" {{ capabilities = ["update"] }}\n'
                  for operation in ("datakey/wrapped", "decrypt", "rewrap"))
+DEFAULT_LEASE = 768 * 3600
+INVALID_TOKEN = "2 errors occurred:\n\t* permission denied\n\t* invalid token\n\n"
 # Libraries in the real server would otherwise look for a cloud's metadata service and for a desktop session.
 ISOLATION = {"SNOWFLAKE_DISABLE_PLATFORM_DETECTION": "true", "AWS_EC2_METADATA_DISABLED": "true",
              "DBUS_SESSION_BUS_ADDRESS": "disabled:"}
+
+
+def replace_text(file: pathlib.Path, text: str) -> None:
+    file.with_name("new").write_text(text)
+    file.with_name("new").replace(file)
 
 
 @dataclasses.dataclass
@@ -52,8 +63,25 @@ class MockKey:
         if (plaintext := self.plaintexts.get(body["ciphertext"])) is None:
             return 400, {"errors": ["cipher: message authentication failed"]}
         if int(body["ciphertext"].split(":")[1][1:]) < self.min_decryption_version:
-            return 400, {"errors": ["the version is too old"]}
+            return 400, {"errors": ["ciphertext or signature version is disallowed by policy (too old)"]}
         return self.wrap(plaintext) if operation == "rewrap" else (200, {"data": {"plaintext": plaintext}})
+
+
+@dataclasses.dataclass
+class MockToken:
+    """Has the fields of the role or the request that has created it.  Times are in seconds."""
+
+    role: Json
+    created_at: float = dataclasses.field(default_factory=time.time)
+    ends_at: float = float("inf")
+
+    def extend(self, text: str) -> tuple[int, Json]:
+        lease = self.role.get("token_ttl") or self.role.get("period") or DEFAULT_LEASE
+        lease = min(lease, round(self.created_at + self.role.get("token_max_ttl", DEFAULT_LEASE) - time.time()))
+        if lease <= 0:
+            return 500, {"errors": ["past the max TTL, cannot renew"]}
+        self.ends_at = time.time() + lease
+        return 200, {"auth": {"client_token": text, "lease_duration": lease}}
 
 
 class MockHandler(http.server.BaseHTTPRequestHandler):
@@ -83,7 +111,10 @@ class MockServer(http.server.ThreadingHTTPServer):
         context.load_cert_chain(identity.certificate, identity.key)
         self.socket = context.wrap_socket(self.socket, server_side=True, do_handshake_on_connect=False)
         self.keys: dict[str, MockKey] = {}
-        self.tokens = {"root"}
+        self.tokens = {"root": MockToken({"token_policies": ["root"]})}
+        self.roles: dict[str, Json] = {}  # By name, which is also the role id.
+        self.secret_ids: set[tuple[str, str]] = set()
+        self.kubernetes: KubernetesApi | None = None
         self.is_sealed = True
         self.is_running = threading.Event()
         self.is_running.set()
@@ -96,13 +127,14 @@ class MockServer(http.server.ThreadingHTTPServer):
                 self.is_sealed = action == "seal"
             case _ if self.is_sealed:
                 return 503, {"errors": ["Vault is sealed"]}
-            case _ if token not in self.tokens:
-                return 403, {"errors": ["permission denied"]}
-            case ["auth", "token", "create"]:
-                self.tokens.add(created := secrets.token_hex())
-                return 200, {"auth": {"client_token": created}}
-            case ["auth", "token", "revoke"]:
-                self.tokens.remove(body["token"])
+            case ["auth", _, "login"]:
+                return self.log_in(body)
+            case _ if token not in self.tokens or self.tokens[token].ends_at <= time.time():
+                return 403, {"errors": [INVALID_TOKEN]}
+            case ["auth", *_] | ["sys", "leases", *_]:
+                return self.serve_auth(path[1:], token, body)
+            case ["transit", _, *_, name] if token != "root" and not name.startswith("muir-"):
+                return 403, {"errors": ["1 error occurred:\n\t* permission denied\n\n"]}
             case ["transit", "keys", name] if method == "DELETE":
                 del self.keys[name]
             case ["transit", "keys", name]:
@@ -116,6 +148,38 @@ class MockServer(http.server.ThreadingHTTPServer):
                 return key.use(path[1], body) if key else (400, {"errors": ["encryption key not found"]})
         return 200, {}
 
+    def serve_auth(self, path: list[str], token: str, body: Json) -> tuple[int, Json]:
+        match path:
+            case ["token", "create"]:
+                return self.issue(body)
+            case ["token", "revoke"]:
+                del self.tokens[body["token"]]
+            case ["token", "renew-self"] if self.tokens[token].role.get("token_type") == "batch":
+                return 400, {"errors": ["batch tokens cannot be renewed"]}
+            case ["token", "renew-self"]:
+                return self.tokens[token].extend(token)
+            case ["leases", "revoke-prefix", *prefix]:
+                self.tokens = {text: one for text, one in self.tokens.items() if one.role.get("mount") != prefix[1]}
+            case [mount, "role", name]:
+                self.roles[name] = body | {"mount": mount}
+            case [_, "role", name, "secret-id"]:
+                self.secret_ids.add((name, secret_id := secrets.token_hex()))
+                return 200, {"data": {"secret_id": secret_id}}
+        return 200, {}
+
+    def issue(self, role: Json) -> tuple[int, Json]:
+        text = f"hvs.{secrets.token_hex()}"
+        return self.tokens.setdefault(text, MockToken(role)).extend(text)
+
+    def log_in(self, body: Json) -> tuple[int, Json]:
+        if "role_id" in body:
+            is_right = (body["role_id"], body["secret_id"]) in self.secret_ids
+            return self.issue(self.roles[body["role_id"]]) if is_right else (400, {"errors": ["invalid role or secret ID"]})
+        if body["role"] not in self.roles:
+            return 400, {"errors": [f'invalid role name "{body["role"]}"']}
+        is_right = self.kubernetes is not None and body["jwt"] in self.kubernetes.account_tokens
+        return self.issue(self.roles[body["role"]]) if is_right else (403, {"errors": ["permission denied"]})
+
 
 class TransitServer(contextlib.ExitStack):
     def __init__(self, folder: pathlib.Path) -> None:
@@ -123,6 +187,9 @@ class TransitServer(contextlib.ExitStack):
         self.folder, self.port = folder, free_ports(1)[0]
         self.authority = Authority(folder)
         self.program = os.environ.get("TRANSIT_SERVER") or shutil.which("vault") or shutil.which("bao") or "mock"
+        if self.program == "conda-forge":
+            self.program = str(vault_program())
+        self.mock: MockServer | None = None
         self.token_file = folder / "token"
         self.root_token = self.unseal_key = ""
         self.settings = {"muir.encryption.transit.url": f"https://127.0.0.1:{self.port}/v1/transit",
@@ -140,7 +207,7 @@ class TransitServer(contextlib.ExitStack):
         self.write_new_token()
 
     def start_mock(self, identity: Identity) -> None:
-        mock = self.enter_context(MockServer(self.port, identity))
+        mock = self.mock = self.enter_context(MockServer(self.port, identity))
         threading.Thread(target=mock.serve_forever, daemon=True).start()
         self.callback(mock.shutdown)
         self.set_paused = lambda is_paused: mock.is_running.clear() if is_paused else mock.is_running.set()
@@ -158,19 +225,38 @@ class TransitServer(contextlib.ExitStack):
         self.set_paused = lambda is_paused: process.send_signal(signal.SIGSTOP if is_paused else signal.SIGCONT)
         eventually(log.read_text, lambda: accepts_connections(address), process=process)
 
-    def call(self, path: str, method: str = "POST", **body: object) -> Json:
+    def request(self, path: str, token: str, body: Json, method: str = "POST") -> tuple[int, Json]:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.load_verify_locations(self.authority.certificate)
         with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", self.port, timeout=60, context=context)) as connection:
-            connection.request(method, f"/v1/{path}", json.dumps(body), {"X-Vault-Token": self.root_token})
+            connection.request(method, f"/v1/{path}", json.dumps(body), {"X-Vault-Token": token})
             response = connection.getresponse()
-            text = response.read()
-        assert response.status in (200, 204), (path, response.status, text)
-        return dict(json.loads(text or "{}"))
+            return response.status, dict(json.loads(response.read() or "{}"))
 
-    def write_new_token(self) -> None:
-        (self.folder / "new").write_text(self.call("auth/token/create", policies=["muir"])["auth"]["client_token"] + "\n")
-        (self.folder / "new").replace(self.token_file)
+    def call(self, path: str, method: str = "POST", **body: object) -> Json:
+        status, response = self.request(path, self.root_token, body, method)
+        assert status in (200, 204), (path, status, response)
+        return response
+
+    def write_new_token(self, **fields: object) -> None:
+        created = self.call("auth/token/create", "POST", policies=["muir"], **fields)
+        replace_text(self.token_file, created["auth"]["client_token"] + "\n")
+
+    def add_approle(self, mount: str, role: str, **fields: object) -> str:
+        """Enables the method at `mount`, and returns a secret id.  The role id is `role`."""
+        self.call(f"sys/auth/{mount}", type="approle")
+        self.call(f"auth/{mount}/role/{role}", "POST", role_id=role, token_policies=["muir"], **fields)
+        return str(self.call(f"auth/{mount}/role/{role}/secret-id")["data"]["secret_id"])
+
+    def add_kubernetes(self, api: KubernetesApi, mount: str, role: str, **fields: object) -> None:
+        """The role admits every service account that `api` confirms."""
+        if self.mock:
+            self.mock.kubernetes = api
+        self.call(f"sys/auth/{mount}", type="kubernetes")
+        self.call(f"auth/{mount}/config", kubernetes_host=f"https://127.0.0.1:{api.server_port}", token_reviewer_jwt=api.token,
+                  kubernetes_ca_cert=api.authority.pem(), disable_local_ca_jwt=True)
+        self.call(f"auth/{mount}/role/{role}", "POST", bound_service_account_names=["*"], bound_service_account_namespaces=["*"],
+                  token_policies=["muir"], **fields)
 
     @contextlib.contextmanager
     def pause(self) -> Iterator[None]:

@@ -8,11 +8,12 @@
 
 #include "server/config/encryption_settings.h"
 #include "server/replica/encryption/transit_response.h"
+#include "server/replica/encryption/transit_session.h"
 
 namespace muir::server {
 
 // Calls the transit engine of Vault or OpenBao with the transit key of a tenant.  No call creates or changes a transit
-// key.  Each blocks until the time-out at most, or until `stop` is requested.  Any thread may use it.
+// key.  Each blocks as TransitSession::post() does.  Any thread may use it.
 class TransitClient {
  public:
   // While the server does not respond, further calls fail at once, so that threads are left for other key sources.
@@ -33,11 +34,10 @@ class TransitClient {
  private:
   TransitResult<TransitResponse> call(std::string_view operation, const std::string& tenant, const std::string& body,
                                       const std::stop_token& stop);
-  TransitResult<TransitResponse> post(const std::string& url, const std::string& body, const std::stop_token& stop);
 
   const TransitSettings settings_;
   std::atomic<int> calls_{0};
-  std::atomic<bool> is_silent_{false};  // The last call has timed out.
+  TransitSession session_{settings_};
 };
 
 }  // namespace muir::server

@@ -17,11 +17,21 @@ constexpr std::size_t kCiphertextBytesMax = 1024;
 constexpr std::size_t kReasonBytesMax = 200;
 constexpr unsigned kStatusOk = 200;
 constexpr unsigned kStatusBadRequest = 400;
+constexpr unsigned kStatusForbidden = 403;
+constexpr std::size_t kTransitSecretBytesMax = 8 << 10;
+constexpr std::chrono::seconds kTransitLeaseMax = std::chrono::hours(24 * 365);
 
 std::string_view text_at(const boost::json::value& root, std::string_view pointer) {
   Error error;
   const boost::json::value* const value = root.find_pointer(pointer, error);
   return value != nullptr && value->is_string() ? std::string_view(value->get_string()) : std::string_view();
+}
+
+std::chrono::seconds lease_in(const boost::json::value& root) {
+  Error error;
+  const boost::json::value* const value = root.find_pointer("/auth/lease_duration", error);
+  const std::chrono::seconds lease{value != nullptr && value->is_int64() ? value->get_int64() : 0};
+  return std::clamp(lease, std::chrono::seconds(0), kTransitLeaseMax);
 }
 
 storage::TenantKeyPtr key_from_base64(std::string_view text) {
@@ -35,7 +45,7 @@ storage::TenantKeyPtr key_from_base64(std::string_view text) {
 }
 
 TransitError transit_error_of(unsigned status, std::string_view reason) {
-  auto kind = TransitError::Kind::failed;
+  auto kind = status == kStatusForbidden ? TransitError::Kind::denied : TransitError::Kind::failed;
   if (status == kStatusBadRequest && !reason.empty())
     kind = reason == "encryption key not found" ? TransitError::Kind::no_key : TransitError::Kind::rejected;
   std::string shown(reason.substr(0, kReasonBytesMax));
@@ -50,8 +60,15 @@ TransitResult<TransitResponse> parse_transit_response(unsigned status, std::stri
   const boost::json::value root = boost::json::parse(body, error);
   if (status != kStatusOk) return transit_error_of(status, text_at(root, "/errors/0"));
   const std::string_view ciphertext = text_at(root, "/data/ciphertext");
+  const std::string_view token = text_at(root, "/auth/client_token");
   return TransitResponse{std::string(transit_version_of(ciphertext) == 0 ? std::string_view() : ciphertext),
-                         key_from_base64(text_at(root, "/data/plaintext"))};
+                         key_from_base64(text_at(root, "/data/plaintext")),
+                         std::string(is_transit_secret(token) ? token : std::string_view()), lease_in(root)};
+}
+
+bool is_transit_secret(std::string_view text) {
+  const auto is_visible = [](char letter) { return letter > ' ' && letter <= '~'; };
+  return !text.empty() && text.size() <= kTransitSecretBytesMax && std::ranges::all_of(text, is_visible);
 }
 
 std::uint32_t transit_version_of(std::string_view ciphertext) {

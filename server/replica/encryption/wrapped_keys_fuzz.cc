@@ -16,6 +16,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const std::string ciphertext = parse_transit_response(200, body).value().ciphertext;
     if (!ciphertext.empty()) keys.insert({"transit", key->id(), ciphertext});
   }
+  const auto login = parse_transit_response(200, R"({"auth":{"lease_duration":)" + text + "}}").value();
+  CHECK(login.lease.count() >= 0 && (login.token.empty() || is_transit_secret(login.token)));
   CHECK(parse_wrapped_keys(format_wrapped_keys(keys)) == keys);
   keys.insert({key->id(), "other", text});
   CHECK(with_earlier_keys(*key, keys)->has_same_keys(*key));
