@@ -19,6 +19,8 @@ suite adoption 'the directories of earlier releases of Apache Kafka' 'python3 co
 default_suites=("${suite_names[@]}")
 
 suite proxy 'clients through the proxy and inside a tenant (--help lists the rows)' 'test_proxy "$@"'
+suite honest-tenant 'stock clients at 85 % of their limits while the host works on the cluster, for 20 minutes' \
+  'compat-tests/tenants/honest/honest_test.py "$@"'
 suite faults 'one node under faults, for an hour or two' compat-tests/faults/node/run-faults
 suite cluster 'clusters under faults, for an hour (as root)' 'compat-tests/faults/cluster/run-long "$@"'
 suite links 'links that take over clusters while their clients run' 'compat-tests/operations/links/run-long "$@"'
@@ -27,6 +29,8 @@ suite migration 'the replacement of a Kafka cluster under load, and the way back
 suite tiered 'tiered storage beside Apache Kafka, on real stores and under faults' 'compat-tests/storage/tiering/run-long "$@"'
 suite released 'the last release beside this tree, and its upgrade in place' 'compat-tests/operations/upgrade/from_release_test.py "$@"'
 suite plugins 'the built-in plug-ins, compared with their real jars' 'compat-tests/plugins/run-with-kafka "$@"'
+suite keycloak "OAuth and Keycloak's authorizer with a real Keycloak" 'python3 compat-tests/plugins/keycloak/real_server_test.py'
+suite vault 'the keys of encrypted tenants with a real Vault' 'install_packages vault && test_vault'
 suite datadog "Datadog's OpenMetrics check" '/usr/bin/python3 compat-tests/operations/monitoring/datadog_test.py --with-check'
 suite console 'every screen of the console in Chromium' 'install_packages console && test_console "$@"'
 suite image 'the container image (as root)' compat-tests/install/container/run-image-test
@@ -48,6 +52,10 @@ test_proxy() {
   cmake --preset release -DMUIR_TESTS=clients >/dev/null &&
     cmake --build --preset release --target librdkafka_test every_version_test compat_load | tail -n 1 &&
     compat-tests/proxy/suites/proxy_suites.py "$@"
+}
+
+test_vault() {
+  TRANSIT_SERVER=${TRANSIT_SERVER:-conda-forge} python3 -m unittest tenants.encryption.{rotation_test.WithTransit,vault_login_test}
 }
 
 test_console() {
