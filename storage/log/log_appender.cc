@@ -144,6 +144,11 @@ void LogAppender::forget_expired_producers() {
   guards_.remove_expired(state_.clock.wall_ms(), state_.config.producer_id_expiration_ms);
 }
 
+void LogAppender::forget_idle_producers(std::int64_t producer_idle_ms, std::int64_t verification_idle_ms) {
+  state_.producers_removed_since_roll += state_.producers.remove_idle(state_.clock.wall_ms(), producer_idle_ms);
+  guards_.remove_expired(state_.clock.wall_ms(), verification_idle_ms);
+}
+
 Task<Result<AppendInfo>> LogAppender::append_as_leader(MutableByteView records, Epoch leader_epoch, AppendOrigin origin,
                                                        RecordRejection* rejection, TransactionChecks checks) {
   if (origin == AppendOrigin::replication || origin == AppendOrigin::raft_leader) {
@@ -408,7 +413,11 @@ Task<Result<void>> LogAppender::write_at_once(std::span<const AppendBatches> app
   std::vector<AbortedTxn> aborted;
   for (const AppendBatches& batches : appends) state_.producers.apply(*batches.changes, &aborted);
   for (const AbortedTxn& txn : aborted) CHECK(state_.segments.active()->transaction_index().append(txn));
-  for (const BatchHeader& header : headers) guards_.appended(header);
+  for (const BatchHeader& header : headers) {
+    guards_.appended(header);
+    if (header.has_producer_id())
+      state_.producers.note_append(header.producer_id, state_.segments.active()->modified_ms());
+  }
   state_.producers.set_end_offset(state_.log_end_offset);
   co_return ok();
 }
@@ -495,6 +504,7 @@ Task<Result<void>> LogAppender::roll_to(Offset base_offset) {
   if (!prepared) co_return prepared;
   state_.segments.add(std::move(segment));
   state_.flushed.rolled_at(base_offset);
+  state_.producers_removed_since_roll = 0;
   state_.producers.set_end_offset(base_offset);
   const auto taken = co_await state_.snapshots.take(state_.producers);
   // Without it, recovery goes on from the one before.

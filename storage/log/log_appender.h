@@ -53,6 +53,8 @@ class LogAppender {
   }
   // Removes the producers and verifications that were idle for producer.id.expiration.ms.
   void forget_expired_producers();
+  // Removes them earlier, to make room.  An open transaction keeps its producer.
+  void forget_idle_producers(std::int64_t producer_idle_ms, std::int64_t verification_idle_ms);
   // Returns how many of both are in memory.
   std::size_t producer_count() const { return state_.producers.producers().size() + guards_.size(); }
 

@@ -36,6 +36,62 @@ void LogRetention::drop_remote_part() {
   state_.epochs.truncate_from_start(state_.log_start_offset);
 }
 
+Task<Result<void>> LogRetention::roll_early(std::uint64_t segment_bytes_min) {
+  constexpr std::uint64_t kSegmentsMin = 16;
+  constexpr std::uint64_t kSnapshotEntryBytes = 46;  // Each roll writes a snapshot of the producers.
+  constexpr std::size_t kRemovedProducersMin = 1024;
+  const Segment& active = *state_.segments.active();
+  const std::size_t producers = state_.producers.producers().size();
+  const std::uint64_t kept_bytes = state_.segments.size_bytes() - surplus_bytes();
+  const bool is_large = active.size_bytes() >= std::max({segment_bytes_min, kept_bytes / kSegmentsMin,
+                                                         producers * kSnapshotEntryBytes * kSegmentsMin});
+  const bool has_removed_most = state_.producers_removed_since_roll >= std::max(producers, kRemovedProducersMin);
+  const bool is_deleted = state_.log_start_offset == state_.log_end_offset;
+  if (active.size_bytes() == 0 || !(is_large || is_deleted || has_removed_most)) co_return ok();
+  const auto rolled = co_await appender_.roll();
+  if (!rolled && rolled.error() != Errc::disk_full) co_return rolled.error();
+  co_return ok();
+}
+
+// Damage is left to the readers, which report it.  The bytes count meanwhile.
+Task<void> LogRetention::locate_log_start() {
+  const auto turn = co_await state_.changes.turn();
+  const Offset start = state_.log_start_offset;
+  const std::size_t index = state_.segments.floor(start);
+  if (!state_.usable() || index == SegmentList::kNone) co_return;
+  const auto segment = state_.segments[index];
+  if (segment->base_offset() == start || (start_.offset == start && start_.segment.lock() == segment)) co_return;
+  const auto found = co_await segment->locate(start);
+  if (found) start_ = {segment, start, *found ? (*found)->position : segment->size_bytes()};
+}
+
+std::uint64_t LogRetention::bytes_below_log_start() const {
+  const SegmentList& segments = state_.segments;
+  std::uint64_t bytes = 0;
+  std::size_t index = 0;
+  for (; index < segments.size() && state_.end_offset_of(index) <= state_.log_start_offset; ++index)
+    bytes += segments[index]->size_bytes();
+  if (index < segments.size() && start_.offset <= state_.log_start_offset && start_.segment.lock() == segments[index])
+    bytes += std::min(start_.position, segments[index]->size_bytes());
+  return bytes;
+}
+
+std::uint64_t LogRetention::surplus_bytes() const {
+  const LogConfig& config = state_.config;
+  if (!config.cleanup_delete || config.uploads_segments || config.retention_bytes < 0) return bytes_below_log_start();
+  const std::uint64_t size = state_.segments.size_bytes();
+  return std::max(bytes_below_log_start(), size - std::min(size, static_cast<std::uint64_t>(config.retention_bytes)));
+}
+
+std::uint64_t LogRetention::bytes_past_local_retention() const {
+  const DeletableSegments past = deletable(RetentionKind::local, state_.high_watermark);
+  const std::size_t count = std::max(past.by_size(), past.by_time(state_.clock.wall_ms()));
+  std::uint64_t bytes = 0;
+  for (std::size_t i = 0; i < std::min(count, state_.segments.size() - 1); ++i)
+    bytes += state_.segments[i]->size_bytes();
+  return bytes;
+}
+
 DeletableSegments LogRetention::deletable(RetentionKind kind, Offset end) const {
   return {state_.segments,
           state_.config,

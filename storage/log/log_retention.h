@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 
 #include "storage/log/log_appender.h"
 #include "storage/log/log_reader.h"
@@ -34,7 +35,27 @@ class LogRetention {
   // Raises the log start offset to the first local segment, when tiering is turned off.
   void drop_remote_part();
 
+  // --- for a log whose size counts against a limit
+
+  // Rolls the active segment if it has `segment_bytes_min` and a sixteenth of the log, so that retention and compaction
+  // leave little behind.  Also rolls it if all its records are deleted, or if most of its producers were removed.
+  Task<Result<void>> roll_early(std::uint64_t segment_bytes_min);
+  // Finds the position of the log start offset in its segment, for the following function.
+  Task<void> locate_log_start();
+  // Returns the bytes that are kept only because segments are deleted as a whole, or later: those below the log start
+  // offset, or beyond retention.bytes unless the log uploads its segments.
+  std::uint64_t surplus_bytes() const;
+  // Returns the size of the closed segments that are past local.retention.*.
+  std::uint64_t bytes_past_local_retention() const;
+
  private:
+  struct StartPosition {
+    std::weak_ptr<Segment> segment;
+    Offset offset = kNoOffset;
+    std::uint32_t position = 0;
+  };
+
+  std::uint64_t bytes_below_log_start() const;
   DeletableSegments deletable(RetentionKind kind, Offset end) const;
   Task<Result<std::size_t>> apply_limits(RetentionKind kind, Offset end);
   Task<Result<std::size_t>> delete_oldest(std::size_t count, RetentionKind kind);
@@ -45,6 +66,7 @@ class LogRetention {
   LogState& state_;
   LogAppender& appender_;
   LogReader& reader_;
+  StartPosition start_;
 };
 
 }  // namespace muir::storage

@@ -87,6 +87,7 @@ struct LogState {
   SegmentList segments;  // Never empty once the log is open.
   LeaderEpochFile epochs;
   ProducerState producers;
+  std::size_t producers_removed_since_roll = 0;  // Before their expiry.  A recovery would load them again.
   ProducerSnapshots snapshots;
   SegmentTrash trash;
   SegmentInventory inventory;

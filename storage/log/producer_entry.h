@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -34,7 +35,12 @@ struct ProducerEntry {
   std::int32_t coordinator_epoch = -1;
   std::int64_t last_timestamp = -1;
   std::optional<Offset> current_txn_first_offset;
+  std::int64_t appended_ms = -1;  // When this process last appended a batch of it.  Not stored, and not compared.
 
+  // Returns for how long it has written nothing.  The client chooses last_timestamp, so that is the second choice.
+  std::int64_t idle_ms(std::int64_t now_ms) const {
+    return now_ms - std::clamp<std::int64_t>(appended_ms >= 0 ? appended_ms : last_timestamp, 0, now_ms);
+  }
   std::span<const BatchMetadata> batches() const { return {batches_.data(), batch_count_}; }  // Oldest first.
   bool is_empty() const { return batch_count_ == 0; }
   std::int32_t last_sequence() const { return is_empty() ? wire::kNoSequence : batches().back().last_sequence; }

@@ -165,4 +165,16 @@ void ProducerState::remove_expired(std::int64_t now_ms, std::int64_t expiration_
   std::erase_if(producers_, [&](const auto& producer) { return is_expired(producer.second, now_ms, expiration_ms); });
 }
 
+void ProducerState::note_append(ProducerId producer_id, std::int64_t now_ms) {
+  if (const auto found = producers_.find(producer_id); found != producers_.end()) found->second.appended_ms = now_ms;
+}
+
+std::size_t ProducerState::remove_idle(std::int64_t now_ms, std::int64_t idle_ms) {
+  const std::size_t removed = std::erase_if(producers_, [&](const auto& producer) {
+    return !producer.second.current_txn_first_offset && producer.second.idle_ms(now_ms) >= idle_ms;
+  });
+  if (producers_.bucket_count() > 4 * producers_.size()) producers_.rehash(0);
+  return removed;
+}
+
 }  // namespace muir::storage

@@ -84,6 +84,10 @@ class ProducerState {
   void log_start_moved(Offset log_start_offset);
   void remove_expired(std::int64_t now_ms, std::int64_t expiration_ms);
 
+  void note_append(ProducerId producer_id, std::int64_t now_ms);
+  // Removes the producers without an open transaction whose idle_ms() is at least `idle_ms`, and returns their number.
+  std::size_t remove_idle(std::int64_t now_ms, std::int64_t idle_ms);
+
  private:
   Offset last_stable_offset_after(const PartitionTxn& completed) const;
 

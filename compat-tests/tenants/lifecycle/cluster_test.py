@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 """Tenants on three brokers whose controller is another node: all brokers agree, also after the loss of one."""
 
+import concurrent.futures
 import pathlib
 import tempfile
 import threading
+import time
 import unittest
 from typing import Any
 
@@ -79,22 +81,28 @@ class ThreeBrokers(unittest.TestCase):
             return [int(host.describe("zenith")["broker.produce.bytes.per.second"]) for host in self.hosts]
 
         self.hosts[0].tenant("alter", "zenith", "--set", "max.cluster.produce.bytes.per.second=30000")
-        eventually("idle brokers have equal parts", lambda: rates() == [10_000] * 3)
-        busy = self.client(self.hosts[1], "TWO")
+        eventually("each broker may use all", lambda: rates() == [30_000] * 3)
         is_done = threading.Event()
 
-        def keep_producing() -> None:
+        def keep_producing(busy: Client) -> int:
+            count = 0
             while not is_done.is_set():
                 busy.call("Produce", 12, **produce("unknown", value=bytes(1000)))
+                count += 1
+            return count
 
-        producer = threading.Thread(target=keep_producing)
-        producer.start()
-        try:
-            eventually("the busy broker has nearly all", lambda: rates() == [500, 29_000, 500])
-        finally:
-            is_done.set()
-            producer.join()
-        eventually("the parts are equal again", lambda: rates() == [10_000] * 3)
+        def are_divided(idle: int, *busy: int) -> bool:
+            return idle < 1000 and all(7000 < one < 16_000 for one in busy)
+
+        began = time.monotonic()
+        with concurrent.futures.ThreadPoolExecutor(2) as pool:
+            counts = pool.map(keep_producing, [self.client(host, "TWO") for host in self.hosts[1:]])
+            try:
+                eventually(lambda: f"the busy brokers divide the rate: {rates()}", lambda: are_divided(*rates()), pause=0.3)
+            finally:
+                is_done.set()
+            self.assertLess(1000 * sum(counts), 30_000 * (time.monotonic() - began + 2 * 3 + 3))
+        eventually("each broker may use all again", lambda: rates() == [30_000] * 3, pause=0.3)
 
     def check_loss_of_the_leader(self) -> None:
         for host in self.hosts:

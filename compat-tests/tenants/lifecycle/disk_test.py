@@ -10,16 +10,17 @@ from harness.crc32c import crc32c
 from harness.polling import eventually
 from harness.record_batch import record_batch
 from harness.schema_client import Client
-from harness.tenants.belongings import NOW_MS, topic
+from harness.tenants.belongings import LONG_MS, NOW_MS, produce, topic
 from harness.tenants.with_broker import WithBroker
 
 NO_REPORTS = {"muir.tenants.usage.interval.ms": "3600000"}
 BLOCK_BYTES = 4096
+LARGE = record_batch([bytes(200_000)], NOW_MS)
 
 
-def append(client: Client, batch: bytes) -> Any:
-    data = [{"name": "orders", "partition_data": [{"records": batch}]}]
-    return client.call("Produce", 12, acks=-1, timeout_ms=60_000, topic_data=data).responses[0].partition_responses[0]
+def append(client: Client, batch: bytes, partition: int = 0, timeout_ms: int = 60_000) -> Any:
+    data = [{"name": "orders", "partition_data": [{"index": partition, "records": batch}]}]
+    return client.call("Produce", 12, acks=-1, timeout_ms=timeout_ms, topic_data=data).responses[0].partition_responses[0]
 
 
 def gzipped(value: bytes) -> bytes:
@@ -75,18 +76,77 @@ class Logs(WithBroker):
         client.must("DeleteTopics", 5, topic_names=["orders"])
         eventually("the partition is removed", lambda: not list(data.glob("acme__*")))
 
-    def test_only_new_producers_are_rejected_at_the_limit_of_state(self) -> None:
-        self.start(**NO_REPORTS)
-        client = self.tenant_with_topic("max.state.bytes=5120")
-        results = [append(client, record_batch([b"first"], NOW_MS, (number, 0, 0))) for number in range(25)]
-        self.assertEqual([one.error_code for one in results], ["NONE"] * 20 + ["POLICY_VIOLATION"] * 5)
-        self.assertIn("max.state.bytes", results[-1].error_message)
-        self.assertEqual(append(client, record_batch([b"second"], NOW_MS, (0, 0, 1))).error_code, "NONE")
+    def delete_records(self, client: Client, offset: int, partition: int = 0) -> None:
+        client.must("DeleteRecords", topics=[{"name": "orders", "partitions": [{"partition_index": partition, "offset": offset}]}],
+                    timeout_ms=60_000)
+
+    def test_records_beyond_retention_do_not_count_and_leave_the_disk(self) -> None:
+        self.start()
+        client = self.tenant_with_topic(f"max.stored.bytes={20 * len(LARGE)}", retention_bytes=str(17 * len(LARGE)))
+        for count in range(1, 41):
+            self.assertEqual(append(client, LARGE).error_code, "NONE")
+            if count > 17:
+                eventually("the batch is measured", lambda count=count: self.usage("written.bytes") == count * len(LARGE))
+                self.assertLess(self.usage("stored.bytes"), 19 * len(LARGE))
+        eventually("old segments are removed", lambda: self.bytes_in_blocks() < 36 * len(LARGE))
+
+    def test_deleted_records_make_room_and_a_loop_cannot_fill_the_disk(self) -> None:
+        self.start()
+        limit, partitions = 2 * len(LARGE) - 1, 4
+        self.host.create("acme", "listeners=ONE", f"max.stored.bytes={limit}")
+        client = self.client("ONE")
+        client.must("CreateTopics", topics=[topic("orders", partitions)])
+        # The last record of each partition keeps its segment on the disk.
+        kept = record_batch([b"kept"], NOW_MS)
+
+        def append_when_there_is_room(batch: bytes, partition: int) -> None:
+            eventually("there is room", lambda: append(client, batch, partition).error_code == "NONE")
+
+        for partition in range(partitions - 1):
+            append_when_there_is_room(LARGE, partition)
+            append_when_there_is_room(kept, partition)
+            self.delete_records(client, 1, partition)
+        append_when_there_is_room(LARGE, partitions - 1)
+        eventually("the surplus counts", lambda: self.usage("stored.bytes") >= limit)
+        self.assertIn("Delete records", append(client, kept).error_message)
+        self.assertLess(self.bytes_in_blocks(), 2 * limit + len(LARGE))
+        for partition in range(partitions - 1):
+            self.delete_records(client, -1, partition)
+        append_when_there_is_room(kept, 0)
+        eventually("segments are removed", lambda: self.bytes_in_blocks() < 3.5 * len(LARGE))
+
+    def test_idle_producers_make_room_for_new_ones(self) -> None:
+        self.start()
+        client = self.tenant_with_topic("max.state.bytes=10240")
+        client.must("FindCoordinator", 3, key="open", key_type=1)
+        granted = client.must("InitProducerId", 4, transactional_id="open", transaction_timeout_ms=LONG_MS)
+        in_transaction = produce("orders", producer=(granted.producer_id, granted.producer_epoch, 0), transactional_id="open")
+        client.must("Produce", 12, **in_transaction)
+
+        def write(number: int, sequence: int = 0, timeout_ms: int = 60_000) -> Any:
+            return append(client, record_batch([b"job"], NOW_MS, (1000 + number, 0, sequence)), timeout_ms=timeout_ms)
+
+        def known() -> set[int]:
+            described = client.must("DescribeProducers", topics=[{"name": "orders", "partition_indexes": [0]}])
+            return {one.producer_id for one in described.topics[0].partitions[0].active_producers}
+
+        rejected = next(one for number in range(1000) if (one := write(number, timeout_ms=0)).error_code == "POLICY_VIOLATION")
+        self.assertIn("max.state.bytes", rejected.error_message)
         self.assertEqual(append(client, record_batch([b"not idempotent"], NOW_MS)).error_code, "NONE")
-        self.restart_with_reports()
-        self.assertEqual(self.usage("state.bytes"), 5120)
-        self.client("ONE").must("DeleteTopics", 5, topic_names=["orders"])
-        eventually("the producers no longer count", lambda: self.usage("state.bytes") == 0)
+        self.assertEqual({write(number).error_code for number in range(1000, 1008)}, {"NONE"})
+        self.assertNotIn(1000, known())
+        self.assertLessEqual({granted.producer_id, *range(2000, 2008)}, known())
+        self.assertEqual(write(0, sequence=1).error_code, "NONE", "a removed producer continues")
+        self.assertEqual(client.must("Produce", 12, **in_transaction).responses[0].partition_responses[0].base_offset, 0)
+
+        self.host.broker.kill()
+        self.host.broker.start()
+        client = self.client("ONE")
+        eventually("the producers that the recovery has found are removed again", lambda: 0 < self.usage("state.bytes") < 9300)
+        self.assertEqual(write(1, sequence=1).error_code, "NONE")
+        self.assertIn(granted.producer_id, known())
+        client.must("DeleteTopics", 5, topic_names=["orders"])
+        eventually("only the transaction counts", lambda: self.usage("state.bytes") < 1500)
 
 
 if __name__ == "__main__":

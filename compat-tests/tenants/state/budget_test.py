@@ -204,6 +204,30 @@ class OneBroker(unittest.TestCase):
         self.assertEqual(errors_in(self.client.call("OffsetCommit", 9, **request)), {"UNKNOWN_SERVER_ERROR"})
 
 
+class IdleTransactionalIds(unittest.TestCase):
+    def test_the_oldest_expire_early_only_at_the_limit(self) -> None:
+        host = StateHost(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="state-"))), {
+            "transactional.id.expiration.ms": str(7 * 24 * 1000), "transaction.abort.timed.out.transaction.cleanup.interval.ms": "100"})
+        self.enterContext(host.broker)
+        client = self.enterContext(contextlib.closing(host.next_tenant("max.state.bytes=100000")))
+
+        def start(name: str) -> Any:
+            return client.call("InitProducerId", 4, transactional_id=name, transaction_timeout_ms=LONG_MS)
+
+        def listed() -> set[str]:
+            return {one.transactional_id for one in client.must("ListTransactions").transaction_states}
+
+        made = start("open")
+        client.must("AddOffsetsToTxn", transactional_id="open", producer_id=made.producer_id, producer_epoch=made.producer_epoch,
+                    group_id="group")
+        for number in range(400):
+            eventually("there is room", lambda number=number: not errors_in(start(f"job-{number}")))
+        eventually("a tenth is free", lambda: host.usage() <= 90_000)
+        self.assertLessEqual({"open", "job-399"}, listed())
+        self.assertNotIn("job-0", listed())
+        self.assertGreater(len(listed()), 130)
+
+
 class MovingCoordinator(unittest.TestCase):
     def test_the_count_moves_with_the_coordinator(self) -> None:
         cluster = Cluster(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="state-"))),

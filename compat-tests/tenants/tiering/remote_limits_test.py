@@ -112,6 +112,36 @@ class RemoteLimits(unittest.TestCase):
         orders.wait_for(LATEST_TIERED, end - SEGMENT_RECORDS - 1)
         orders.verify(0, end)
 
+    def test_segments_that_wait_for_the_store_count_as_remote(self) -> None:
+        self.limit("max.small.uploads.per.hour=14")
+        self.limit(f"max.stored.bytes={30 * SEGMENT_BYTES}")
+        orders = self.create("acme")
+        self.store.failing = {"PUT", "POST"}
+        end = orders.fill(13)
+        self.wait_for_remote_segments(12)
+        waiting = sum(file.stat().st_size for file in self.host.broker.data.glob("acme__*/*.log"))
+        self.assertEqual(waiting, 13 * SEGMENT_BYTES)
+        self.assertLess(int(self.host.describe("acme")["usage.stored.bytes"]), 3 * SEGMENT_BYTES)
+        self.store.failing = set()
+        orders.wait_for(LATEST_TIERED, end - SEGMENT_RECORDS - 1)  # Failed uploads have not used up the limit.
+        self.wait_for_remote_segments(12)
+
+    def test_retention_makes_room_while_a_deletion_hangs(self) -> None:
+        orders = self.create("acme")
+        orders.fill_store(7)
+        has_begun, is_over = threading.Event(), threading.Event()
+
+        def hold_deletions(request: Any) -> None:
+            if request.method in ("DELETE", "POST"):
+                has_begun.set()
+                is_over.wait()
+        self.store.intercept = hold_deletions
+        self.addCleanup(is_over.set)
+        orders.configure({"retention.bytes": str(6 * SEGMENT_BYTES)})
+        self.assertTrue(has_begun.wait(60))
+        orders.configure({"retention.bytes": str(3 * SEGMENT_BYTES)})
+        self.wait_for_remote_segments(2)
+
     def delay_acme(self) -> threading.Event:
         """Returns an event that ends the delay.  Until then, acme needs a minute for 80 segments."""
         is_over = threading.Event()

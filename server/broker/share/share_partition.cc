@@ -58,7 +58,7 @@ Task<Result<Offset>> find_start(Partition& partition, std::int64_t timestamp) {
 
 bool is_out_of_room(const Tenant* tenant) {
   return tenant != nullptr &&
-         !has_room_for_state(*tenant->usage(), state_bytes_max(tenant->settings().limits), 0, StateUse::growth);
+         !has_room_for_state(*tenant->usage(), state_bytes_here(tenant->settings().limits), 0, StateUse::growth);
 }
 
 void complete_all(const std::vector<Completion<AcknowledgeResult>*>& waiting, const AcknowledgeResult& result) {

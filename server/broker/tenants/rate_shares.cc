@@ -9,6 +9,10 @@ constexpr double kThrottledAbove = 0.85;  // Of its part.  Such a broker may nee
 constexpr double kRoomToGrow = 1.3;
 constexpr double kIdleBrokersShare = 0.05;  // Of an equal part, so that clients can begin on an idle broker.
 
+// Debts, in intervals between two reports.  Brokers report at different times, so a load that moves causes a small one.
+constexpr double kFreeDebt = 1;
+constexpr double kDebtAtFullRate = 3;  // Here the shares add up to the limit.
+
 }  // namespace
 
 std::int64_t demand_after(double used_per_second, const ClusterRate& rate) {
@@ -33,6 +37,20 @@ double share_of_rate(std::int64_t limit, std::int64_t own_demand, std::vector<st
     left -= given;
   }
   return own + left / brokers;
+}
+
+// Before two reports have arrived, each broker may have used the whole limit.  More can only come from reports that
+// are not renewed.
+void RateDebt::add(double load, double intervals, std::size_t brokers) {
+  const double most = kDebtAtFullRate + 2 * static_cast<double>(brokers);
+  intervals_ = std::clamp(intervals_ + (load - 1) * intervals, 0.0, most);
+}
+
+// The factor falls slowly enough with the debt that the delay of the reports does not make it oscillate.
+double RateDebt::usable_share(double share) const {
+  constexpr double kFactorPerInterval = 0.5, kFactorMin = 0.5;
+  if (intervals_ <= kFreeDebt) return 1;
+  return std::min(1.0, share * std::max(kFactorMin, 1 + (kDebtAtFullRate - intervals_) * kFactorPerInterval));
 }
 
 }  // namespace muir::server

@@ -24,7 +24,10 @@ struct ShardLogSizesTest : ::testing::Test, testing::TestBroker {
 
   Task<int> count_measured() {
     int measured = 0;
-    const ShardLogSizes::Visit count = [&measured](Partition&) { ++measured; };
+    const ShardLogSizes::Visit count = [&measured](Partition&) {
+      ++measured;
+      return std::nullopt;
+    };
     co_await sizes.update(count);
     co_return measured;
   }
@@ -32,7 +35,7 @@ struct ShardLogSizesTest : ::testing::Test, testing::TestBroker {
   std::uint64_t bytes_of(const std::string& prefix) const { return sizes.sums().at(prefix).sizes.disk_bytes; }
 
   std::uint64_t topics = 0;
-  ShardLogSizes sizes{replicas.on(0)};
+  ShardLogSizes sizes{replicas.on(0), NodeId{1}, std::chrono::seconds(20)};
 };
 
 TEST_F(ShardLogSizesTest, MeasuresOnlyTheLogThatHasGrown) {

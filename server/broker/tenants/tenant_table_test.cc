@@ -1,11 +1,13 @@
 #include "server/broker/tenants/tenant_table.h"
 
+#include <functional>
 #include <map>
 #include <random>
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include "server/broker/tenants/broker_absences.h"
 #include "server/metadata/record_codec.h"
 #include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/access_control_entry_record.h"
@@ -137,16 +139,88 @@ TEST(TenantTable, TheReportOfAStoppedBrokerCountsOnlyForTheTotals) {
   TenantTable table = with_acme();
   table.set_brokers({.self = 1, .running = {1, 2}});
   add(table, setting_record("acme", "max.stored.bytes", "100"));
-  add(table, setting_record("acme", "max.cluster.fetch.bytes.per.second", "1000"));
-  add(table, usage_record("acme", 2, {.requests = 7, .stored_bytes = 100, .fetch_demand = 1000}));
+  add(table, usage_record("acme", 2, {.requests = 7, .stored_bytes = 100}));
   const auto before = table.take_set()->find("acme");
   EXPECT_NE(before->refusal_of_records(), "");
-  EXPECT_LT(before->settings().limits.cluster_fetch.own_share, 0.05);
   table.set_brokers({.self = 1, .running = {1}, .stopped = {2}});
   const auto after = table.take_set()->find("acme");
   EXPECT_EQ(after->refusal_of_records(), "");
-  EXPECT_DOUBLE_EQ(after->settings().limits.cluster_fetch.own_share, 1);
   EXPECT_EQ(table.find("acme")->total_usage().requests, 7);
+
+  table.set_brokers({.self = 1, .running = {1, 2}, .returned = {2}});
+  EXPECT_EQ(table.find("acme")->total_usage().stored_bytes, 0) << "others may have taken over what it had reported";
+  add(table, usage_record("acme", 2, {.requests = 7, .stored_bytes = 60}));
+  EXPECT_EQ(table.find("acme")->total_usage().stored_bytes, 60);
+}
+
+// Brokers report at different moments, and each has a table.  `wanted` gives a broker's load as a part of the limit.
+// Returns the use of all brokers over `seconds`, in seconds of the limit.
+double use_of_cluster_rate(int brokers, int seconds, const std::function<double(int broker, int second)>& wanted) {
+  constexpr int kInterval = 5;
+  constexpr double kLimit = 1e6;
+  ServingBrokers serving;
+  for (int id = 0; id < brokers; ++id) serving.running.insert(id);
+  std::vector<TenantTable> tables;
+  for (serving.self = 0; serving.self < brokers; ++serving.self) {
+    tables.push_back(with_acme());
+    tables.back().set_brokers(serving);
+    add(tables.back(), setting_record("acme", "max.cluster.fetch.bytes.per.second", "1000000"));
+  }
+  std::vector<double> unreported(tables.size());
+  double total = 0;
+  for (int second = 1; second <= seconds; ++second) {
+    for (int id = 0; id < brokers; ++id) {
+      TenantTable& table = tables[static_cast<std::size_t>(id)];
+      double& own = unreported[static_cast<std::size_t>(id)];
+      table.follow_rates(Instant(std::chrono::seconds(second)), std::chrono::seconds(kInterval));
+      table.take_set();
+      const ClusterRate rate = table.last_set()->find("acme")->settings().limits.cluster_fetch;
+      const double used = std::min(wanted(id, second), rate.own_share);
+      total += used;
+      own += used;
+      if ((second + id) % kInterval != 0) continue;
+      const double per_second = std::exchange(own, 0) * kLimit / kInterval;
+      const UsageFigures report{.fetch_demand = demand_after(per_second, rate),
+                                .fetch_rate = static_cast<std::int64_t>(per_second)};
+      for (TenantTable& other : tables) add(other, usage_record("acme", id, report));
+    }
+  }
+  return total;
+}
+
+TEST(TenantTable, ALoadBelowTheClusterRateIsNotThrottledWhenItMoves) {
+  for (const int stay : {1, 3, 5, 7, 30}) {
+    const auto sticky = [stay](int broker, int second) { return second / stay % 3 == broker ? 0.85 : 0; };
+    EXPECT_NEAR(use_of_cluster_rate(3, 300, sticky), 0.85 * 300, 1e-6) << stay;
+  }
+}
+
+TEST(TenantTable, AGreedyTenantGetsItsClusterRateAndABoundedBurst) {
+  for (const int brokers : {3, 12}) {
+    for (const int period : {10, 30, 1000}) {
+      const auto greedy = [period](int, int second) { return second % period < period * 7 / 10 ? 1 : 0; };
+      const double used = use_of_cluster_rate(brokers, 600, greedy);
+      EXPECT_LT(used, 600 + (2 * brokers + 3) * 5) << brokers << " brokers, period " << period;
+      EXPECT_GT(used, 600) << brokers << " brokers, period " << period;
+    }
+  }
+}
+
+TEST(BrokerAbsences, ABrokerStandsInWhileAnotherIsStoppedAndUntilTheLeadersHaveReturned) {
+  using namespace std::chrono_literals;
+  BrokerAbsences absences;
+  const auto at = [&absences](std::chrono::seconds time, ServingBrokers brokers) {
+    absences.complete(brokers, false, Instant(time), 20s);
+    return brokers;
+  };
+  const ServingBrokers both{.self = 1, .running = {1, 2}}, alone{.self = 1, .running = {1}, .stopped = {2}};
+  EXPECT_TRUE(at(1s, alone).stands_in);
+  EXPECT_FALSE(at(2s, both).stands_in) << "it has only started later";
+  EXPECT_TRUE(at(100s, alone).stands_in);
+  EXPECT_EQ(at(119s, both).returned, std::set{2});
+  EXPECT_TRUE(at(120s, both).returned.empty());
+  EXPECT_TRUE(at(699s, both).stands_in);
+  EXPECT_FALSE(at(700s, both).stands_in);
 }
 
 TEST(TenantTable, ANodeWithTwoNumbersKeepsTheLowest) {

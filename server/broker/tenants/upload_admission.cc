@@ -9,21 +9,36 @@
 namespace muir::server {
 namespace {
 
-constexpr std::uint64_t kLargeUploadBytesMin = 8 << 20;
 constexpr std::int64_t kSmallUploadsPerHour = 1000;
 constexpr double kSecondsPerHour = 3600;
 
-bool admit_small_upload(const Tenant& tenant, Instant now) {
+// Counts `count` uploads, and returns how many more are allowed.
+double small_uploads_left(const Tenant& tenant, double count, Instant now) {
   const TenantLimits& limits = tenant.settings().limits;
-  TenantUsage& usage = *tenant.usage();
-  if (usage.producer_bytes >= state_bytes_max(limits) / 2) return false;
   const auto per_hour = static_cast<double>(limits.small_uploads_per_hour.value_or(kSmallUploadsPerHour));
-  if (usage.recent_small_uploads.add(1, per_hour / kSecondsPerHour, now) <= per_hour) return true;
-  usage.recent_small_uploads.add(-1, 0, now);
+  return per_hour - tenant.usage()->recent_small_uploads.add(count, per_hour / kSecondsPerHour, now);
+}
+
+bool has_too_many_remote_segments(const Tenant& tenant) {
+  return tenant.usage()->remote_segment_bytes >= state_bytes_max(tenant.settings().limits) / 2;
+}
+
+bool admit_small_upload(const Tenant& tenant, Instant now) {
+  if (has_too_many_remote_segments(tenant)) return false;
+  if (small_uploads_left(tenant, 1, now) >= 0) return true;
+  small_uploads_left(tenant, -1, now);
   return false;
 }
 
 }  // namespace
+
+bool are_small_uploads_held(const Tenant& tenant, Instant now) {
+  const auto& per_hour = tenant.settings().limits.small_uploads_per_hour;
+  // The uploads are tried now and then, so a waiting tenant can have a few left.
+  const double few = std::max(1.0, static_cast<double>(per_hour.value_or(kSmallUploadsPerHour)) / 20);
+  return (tenant.usage()->remote_segment_bytes > 0 && has_too_many_remote_segments(tenant)) ||
+         small_uploads_left(tenant, 0, now) < few;
+}
 
 SharedKeys* shared_keys_of(const Services& services) {
   const Tiering* const tiering = services.get<BrokerServices>().tiering;

@@ -4,10 +4,18 @@
 #include <string>
 
 #include "server/request/services.h"
+#include "wire/base/clock.h"
 
 namespace muir::server {
 
 class SharedKeys;
+class Tenant;
+
+// A segment of this size is uploaded whatever the limits of its tenant.
+inline constexpr std::uint64_t kLargeUploadBytesMin = 8 << 20;
+
+// Returns whether the limits of the tenant let a small segment wait now, or nearly so.
+bool are_small_uploads_held(const Tenant& tenant, Instant now);
 
 // Returns null unless the broker has both tiered storage and encryption at rest.
 SharedKeys* shared_keys_of(const Services& services);

@@ -74,6 +74,12 @@ SegmentRemover::Segments SegmentRemover::find_all(const storage::RemotePartition
 
 Task<void> SegmentRemover::expire(std::shared_ptr<TieredReplica> replica, ReplicaView view) {
   storage::ExpiryPlan plan = plan_for(*replica, view);
+  if (replica->is_expiring) {
+    // A store that hangs must not keep expired records in the log, where they count for a tenant.
+    plan.deleted.clear();
+    if (view.history.log_start < plan.log_start) co_await carry_out(*replica, view, std::move(plan));
+    co_return;
+  }
   const storage::RemoteSegments* const segments = metadata_.segments_of(key_of(view.partition));
   replica->levels.delete_lag_segments = plan.deleted.size();
   replica->levels.delete_lag_bytes = 0;

@@ -15,8 +15,8 @@ class SegmentRemover {
  public:
   SegmentRemover(TieringContext& context, RemoteMetadata& metadata);
 
-  // Applies retention, or remote.log.delete.on.disable, to a partition that this broker leads.  `view` is new.  One
-  // call at a time for each replica.
+  // Applies retention, or remote.log.delete.on.disable, to a partition that this broker leads.  `view` is new.  While
+  // an earlier call deletes objects, it only raises the log start.
   Task<void> expire(std::shared_ptr<TieredReplica> replica, ReplicaView view);
 
   // Deletes the segments of a partition if its topic no longer exists.

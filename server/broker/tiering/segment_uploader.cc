@@ -88,7 +88,9 @@ Task<bool> SegmentUploader::upload_next(TieredReplica& replica, TransferOwner ow
   const storage::RemoteSegments* const segments = metadata_.segments_of(key);
   if (segments == nullptr || segments->failed_upload_count() >= kFailedUploadsMax) co_return false;
   if (context_.is_stopping || !replica.is_leader) co_return false;
-  if (!context_.broker.may_upload(replica.partition.topic, *view->next_upload_bytes)) co_return false;
+  // Only small segments count against a limit.
+  const std::uint64_t counted_bytes = replica.repeats_upload ? UINT64_MAX : *view->next_upload_bytes;
+  if (!context_.broker.may_upload(replica.partition.topic, counted_bytes)) co_return false;
   const auto open = [&view](Partition& partition) { return open_for_upload(partition, view->leader_epoch); };
   auto closed = co_await context_.broker.replicas.on_partition(key, open);
   if (!closed) {
@@ -102,7 +104,9 @@ Task<bool> SegmentUploader::upload_next(TieredReplica& replica, TransferOwner ow
   address.segment.broker = context_.settings.self;
   address.segment.event_timestamp_ms = context_.wall_ms();
   storage::SegmentUpload content = content_of(std::move(**closed), view->cipher.get());
-  co_return co_await upload(replica, std::move(owner), std::move(address), std::move(content));
+  const bool is_uploaded = co_await upload(replica, std::move(owner), std::move(address), std::move(content));
+  replica.repeats_upload = !is_uploaded;
+  co_return is_uploaded;
 }
 
 // Runs on the thread of the upload.

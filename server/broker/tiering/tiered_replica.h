@@ -44,6 +44,7 @@ struct TieredReplica {
   bool is_updating = false;
   bool is_uploading = false;
   bool is_expiring = false;
+  bool repeats_upload = false;  // The last one has failed.  Its tenant has paid for that one.
   Uuid running_upload;
   TieringLevels levels;
 };

@@ -137,7 +137,7 @@ Task<void> Tiering::tend(ReplicaPtr replica, Instant began) {
   if (!is_read || !view || !view->is_leader || context_.is_stopping) co_return;
   if (!view->next_upload_bytes) troubles().clear(Job::tiered_upload, subject_of(replica->partition));
   if (view->next_upload_bytes && !replica->is_uploading) context_.tasks.spawn("upload", uploader_.run(replica));
-  if (!replica->is_expiring) co_await remover_.expire(replica, std::move(*view));
+  co_await remover_.expire(replica, std::move(*view));
 }
 
 TieringFigures Tiering::figures() const {

@@ -32,7 +32,7 @@ void StateAccount::follow(const Tenant* tenant, std::int64_t replicas) {
     usage_ = tenant != nullptr ? tenant->usage() : nullptr;
   }
   if (tenant == nullptr) return;
-  const std::int64_t bytes_max = state_bytes_max(tenant->settings().limits);
+  const std::int64_t bytes_max = state_bytes_here(tenant->settings().limits);
   if (bytes_max != bytes_max_ && !is_empty()) grant_total();
   bytes_max_ = bytes_max;
   report({total_.memory, total_.disk * replicas});
@@ -59,6 +59,10 @@ bool StateAccount::has_room(std::int64_t bytes, std::int64_t own_bytes, bool is_
   if (total_.memory + bytes <= granted_bytes_) return true;
   const bool is_small = own_bytes + bytes <= bytes_max_ / kSmallStateDivisor;
   return has_room_for_state(*usage_, bytes_max_, bytes, is_small ? StateUse::small_growth : StateUse::growth);
+}
+
+bool StateAccount::is_nearly_full() const {
+  return usage_ && usage_->state_bytes - usage_->producer_bytes > bytes_max_ / 10 * 9;
 }
 
 // These two return the recent bytes as a multiple of the burst.

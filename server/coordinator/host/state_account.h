@@ -32,6 +32,8 @@ class StateAccount {
 
   // Returns whether a group or transactional id that has `own_bytes` may have `bytes` more.
   bool has_room(std::int64_t bytes, std::int64_t own_bytes, bool is_new) const;
+  // Returns whether its tenant has little room, and removing idle producers would not help.
+  bool is_nearly_full() const;
 
   // --- the bytes that compaction has yet to remove
   void note_write(std::int64_t bytes, bool is_tombstone, Instant now);

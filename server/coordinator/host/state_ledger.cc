@@ -68,10 +68,11 @@ void StateLedger::follow(std::string_view prefix, StateAccount& account) {
   if (!is_loaded_) return;
   const TenantSet* const tenants = tenants_.current();
   const TenantSet::TenantPtr tenant = tenants != nullptr ? tenants->owner_of(prefix) : nullptr;
-  account.follow(tenant.get(), std::ssize(partition_.state().registration().replicas));
-  if (tenant) return;
-  without_tenant_.emplace(prefix);
-  if (!is_armed()) shard_.timers().arm(*this, shard_.clock().now() + kTenantLookupInterval);
+  const storage::PartitionRegistration& placed = partition_.state().registration();
+  account.follow(tenant.get(), hand_over_end_ ? 0 : std::ssize(placed.replicas) - std::ssize(placed.adding_replicas));
+  if (!tenant) without_tenant_.emplace(prefix);
+  if ((!tenant || hand_over_end_) && !is_armed())
+    shard_.timers().arm(*this, shard_.clock().now() + kTenantLookupInterval);
 }
 
 // A coordinator can be loaded before this broker knows the tenants, or the newest of them.
@@ -80,12 +81,19 @@ void StateLedger::fired() {
   if (tenants != nullptr && std::exchange(tenants_version_, tenants->version()) != tenants->version()) {
     for (const std::string& prefix : std::exchange(without_tenant_, {})) follow(prefix, accounts_.at(prefix));
   }
-  if (!without_tenant_.empty()) shard_.timers().arm(*this, shard_.clock().now() + kTenantLookupInterval);
+  if (hand_over_end_ && *hand_over_end_ <= shard_.clock().now()) {
+    hand_over_end_.reset();
+    for (auto& [prefix, account] : accounts_) follow(prefix, account);
+  }
+  if (!without_tenant_.empty() || hand_over_end_)
+    shard_.timers().arm(*this, shard_.clock().now() + kTenantLookupInterval);
 }
 
 void StateLedger::loaded() {
   for (auto next = entities_.begin(); next != entities_.end();) measure(std::string((next++)->first));
   is_loaded_ = true;
+  if (!accounts_.empty() && partition_.state().registration().replicas.size() > 1)
+    hand_over_end_ = shard_.clock().now() + tenants_.hand_over_time();
   for (auto& [prefix, account] : accounts_) follow(prefix, account);
 }
 
@@ -240,6 +248,15 @@ wire::ErrorCode StateLedger::admit(const Effects& effects, ProducerId producer, 
   }
   account.note_write(kBatchHeaderBytes, false, now);
   return wire::ErrorCode::NONE;
+}
+
+std::vector<std::string> StateLedger::nearly_full_prefixes() {
+  std::vector<std::string> prefixes;
+  for (auto& [prefix, account] : accounts_) {
+    follow(prefix, account);
+    if (account.is_nearly_full()) prefixes.push_back(prefix);
+  }
+  return prefixes;
 }
 
 std::chrono::milliseconds StateLedger::write_delay(std::string_view id) {

@@ -4,10 +4,12 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <vector>
 
 #include "server/coordinator/host/state_account.h"
 #include "server/coordinator/machine/state_machine.h"
@@ -45,6 +47,9 @@ class StateLedger final : private Timer {
   // Returns NONE if the records may be appended, and else the error for the client.  `producer` is that of their
   // transaction.  Only commands of clients are rejected for their rate.
   wire::ErrorCode admit(const Effects& effects, ProducerId producer, bool is_of_client);
+
+  // As Effects::nearly_full_prefixes.
+  std::vector<std::string> nearly_full_prefixes();
 
   // As StateAccount::write_delay().
   std::chrono::milliseconds write_delay(std::string_view id);
@@ -91,6 +96,7 @@ class StateLedger final : private Timer {
   std::map<ProducerId, std::set<std::string>> pending_ids_;    // The groups with offsets in each open transaction.
   std::set<std::string, std::less<>> without_tenant_;          // Prefixes.  The timer looks for their tenants.
   std::uint64_t tenants_version_ = 0;                          // Of its last attempt.
+  std::optional<Instant> hand_over_end_;  // Until then the former leader may report the disk space.
   bool is_loaded_ = false;
   bool is_closed_ = false;
 };

@@ -330,8 +330,10 @@ Task<ErrorCode> StateMachinePartition::decide_in_turn(const Decide& decide, Effe
   payer.enter();
   if (const ErrorCode refused = refusal(); refused != ErrorCode::NONE) co_return refused;
   if (ledger_) effects.has_room = [this, &key](std::size_t bytes) { return ledger_->has_room(key, bytes); };
+  if (ledger_) effects.nearly_full_prefixes = [this] { return ledger_->nearly_full_prefixes(); };
   decide(now(), effects);
   effects.has_room = nullptr;
+  effects.nearly_full_prefixes = nullptr;
   ErrorCode error = effects.is_over_limit ? ErrorCode::POLICY_VIOLATION : ErrorCode::NONE;
   if (ledger_ && error == ErrorCode::NONE) error = ledger_->admit(effects, transaction.producer.id, !key.empty());
   if (error == ErrorCode::NONE) {

@@ -48,6 +48,8 @@ struct Effects {
   // --- the limit for the state of a tenant
   // Set by the runtime if there are tenants.  Returns whether the command's group may have so many bytes more.
   std::function<bool(std::size_t bytes)> has_room;
+  // Set likewise.  Returns the prefixes of the tenants for which a timer should remove what is idle.
+  std::function<std::vector<std::string>()> nearly_full_prefixes;
   bool is_over_limit = false;  // Set by reserve().  The runtime then fails the command.
   bool only_converts = false;  // The records replace a group by one of another type, and are admitted at any limit.
   std::string expired_group;   // The group of the timer that tick() has handled.

@@ -105,32 +105,52 @@ void TransactionMachine::unloaded(Effects&) {
 
 std::optional<Instant> TransactionMachine::next_deadline() const { return next_tick_; }
 
-void TransactionMachine::collect_overdue(Moment now) {
+// No request deletes a transactional id, so the oldest ones of a tenant without room expire early.  Their producers
+// cannot continue, so a few ids are not worth it.
+void TransactionMachine::collect_idle(std::string_view prefix, Moment now) {
+  constexpr std::size_t kIdsKept = 32, kRoundsForAll = 8;
+  constexpr int kEarlierByFactor = 7 * 24;  // An hour instead of a week.
+  const std::chrono::milliseconds expiration = settings_.id_expiration / kEarlierByFactor;
+  std::vector<std::pair<std::int64_t, std::string_view>> idle;
+  for (auto at = entries_.lower_bound(prefix); at != entries_.end() && at->first.starts_with(prefix); ++at) {
+    const TransactionMetadata& metadata = at->second.metadata;
+    if (metadata.has_expired(now.wall_ms, expiration.count())) idle.emplace_back(metadata.last_update_ms, at->first);
+  }
+  if (idle.size() <= kIdsKept) return;
+  const auto end = idle.begin() + static_cast<std::ptrdiff_t>(1 + (idle.size() - kIdsKept) / kRoundsForAll);
+  std::ranges::nth_element(idle, end);
+  for (auto at = idle.begin(); at != end; ++at) overdue_.emplace_back(at->second, expiration);
+}
+
+void TransactionMachine::collect_overdue(Moment now, const Effects& effects) {
   if (next_expiration_check_ <= now.instant) {
     next_expiration_check_ = now.instant + settings_.expiration_check_interval;
     for (const auto& [id, entry] : entries_) {
-      if (entry.metadata.has_expired(now.wall_ms, settings_.id_expiration.count())) overdue_.push_back(id);
+      if (entry.metadata.has_expired(now.wall_ms, settings_.id_expiration.count()))
+        overdue_.emplace_back(id, settings_.id_expiration);
     }
   }
   if (next_timeout_check_ <= now.instant) {
     next_timeout_check_ = now.instant + settings_.timeout_check_interval;
     for (const std::string& id : ongoing_) {
-      if (find(id)->metadata.has_timed_out(now.wall_ms)) overdue_.push_back(id);
+      if (find(id)->metadata.has_timed_out(now.wall_ms)) overdue_.emplace_back(id, settings_.id_expiration);
     }
+    if (!effects.nearly_full_prefixes) return;
+    for (const std::string& prefix : effects.nearly_full_prefixes()) collect_idle(prefix, now);
   }
 }
 
 // A producer may have used an id since it was collected, so each is checked again.  If the log refuses the records, the
 // next check finds their ids again.
 void TransactionMachine::tick(Moment now, Effects& effects) {
-  if (overdue_.empty()) collect_overdue(now);
+  if (overdue_.empty()) collect_overdue(now, effects);
   for (std::size_t bytes = 0; !overdue_.empty() && bytes < kTickBytesMax; overdue_.pop_back()) {
-    const std::string& id = overdue_.back();
+    const auto& [id, expiration] = overdue_.back();
     const Entry* const entry = find(id);
     if (entry == nullptr) continue;
     if (entry->metadata.has_timed_out(now.wall_ms)) {
       write(id, entry->metadata.fenced(cluster_version_(), now.wall_ms), effects);
-    } else if (entry->metadata.has_expired(now.wall_ms, settings_.id_expiration.count())) {
+    } else if (entry->metadata.has_expired(now.wall_ms, expiration.count())) {
       effects.records.push_back(transaction_tombstone(id));
     } else {
       continue;

@@ -127,7 +127,8 @@ class TransactionMachine final : public StateMachine {
                            Effects& effects);
   void write(std::string_view transactional_id, const TransactionMetadata& next, Effects& effects) const;
   std::int16_t last_epoch_after(const Entry& entry, const TransactionMetadata& next) const;
-  void collect_overdue(Moment now);
+  void collect_overdue(Moment now, const Effects& effects);
+  void collect_idle(std::string_view prefix, Moment now);
   bool is_interrupted(std::string_view transactional_id, ProducerIdAndEpoch producer) const;
   void recover_only(std::string_view transactional_id, std::int16_t epoch);
   ProducerGrant end_interrupted(const TransactionalProducer& who, bool commits);
@@ -139,7 +140,8 @@ class TransactionMachine final : public StateMachine {
   std::vector<PreparedTransaction> prepared_;
   std::map<std::string, InterruptedProducer, std::less<>> interrupted_;  // Until the id is used.  Not stored.
   std::int16_t last_epoch_of_init_ = -1;  // From init_producer_id() to the replay of its record.
-  std::vector<std::string> overdue_;      // Ids that have timed out or expired, and that tick() has not handled yet.
+  // Ids that have timed out or expired, and that tick() has not handled yet, with the time after which they expire.
+  std::vector<std::pair<std::string, std::chrono::milliseconds>> overdue_;
   std::optional<Instant> next_tick_;
   Instant next_timeout_check_{};
   Instant next_expiration_check_{};

@@ -3,6 +3,7 @@
 #include <string_view>
 
 #include "server/request/request_context.h"
+#include "server/tenancy/tenant/state_budget.h"
 #include "server/tenancy/tenant/tenant_usage.h"
 #include "storage/log/log.h"
 
@@ -11,14 +12,16 @@
 namespace muir::server {
 
 inline constexpr std::string_view kNoRoomForProducers =
-    "This cluster has reached its limit max.state.bytes, and accepts no new producers. Reuse producers, delete groups, "
-    "or ask for a higher limit.";
+    "This cluster has reached its limit max.state.bytes, and none of its producers is idle. Use fewer producers, "
+    "delete "
+    "unused groups, or ask for a higher limit.";
 
 // Returns whether `records` are from an idempotent producer for which the log has no state.
 bool has_new_producer(const storage::Log& log, ByteView records);
 
-// Returns whether the tenant's budget of state has room for so many producers of one partition each.
-bool has_room_for_producers(const Tenant& tenant, std::size_t count);
+// Waits until the tenant has room for so many producers of one partition each, which the removal of idle ones makes.
+// Returns false after `deadline`, or after some seconds.  The request has a tenant.
+Task<bool> wait_for_room_for_producers(RequestContext& ctx, std::size_t count, Instant deadline);
 void count_new_producer(TenantUsage& usage);
 
 // Counts a batch that the client has sent with `received_bytes`.  The request has a tenant.

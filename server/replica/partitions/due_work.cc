@@ -19,23 +19,6 @@ std::int64_t reminder_after(std::int64_t timestamp, std::int64_t delay_ms) {
   return timestamp > latest - delay_ms ? latest : timestamp + delay_ms;
 }
 
-// Returns when the first segment may be deleted if the log does not change.  A time in the past repeats a deletion that
-// has failed.
-std::optional<std::int64_t> next_retention(const storage::Log& log) {
-  if (log.segment_count() == 1 && log.size_bytes() == 0) return std::nullopt;
-  const auto segments = log.compactor().cleanable().segments;
-  if (segments.size() > 1 && segments[1].base_offset <= log.log_start_offset()) return DuePartitions::kNextRound;
-  const storage::LogConfig& config = log.config();
-  if (!config.cleanup_delete && !config.uploads_segments) return std::nullopt;
-  const auto later_bytes = static_cast<std::int64_t>(log.size_bytes() - segments.front().size_bytes);
-  const std::int64_t bytes_max = config.disk_retention_bytes();
-  if (bytes_max >= 0 && later_bytes >= bytes_max) return DuePartitions::kNextRound;
-  if (config.disk_retention_ms() < 0) return std::nullopt;
-  const std::int64_t timestamp = segments.front().largest_timestamp;
-  return reminder_after(config.uploads_segments ? std::min(timestamp, wall_ms_here()) : timestamp,
-                        config.disk_retention_ms());
-}
-
 // Returns when the first producer of a log expires.  The times of verifications are not known here.
 std::optional<std::int64_t> next_producer_expiry(storage::Log& log) {
   const auto& producers = log.producers().producers();
@@ -57,6 +40,21 @@ Task<void> retain_due_partition(DuePartitions& due, std::shared_ptr<Partition> p
 }
 
 }  // namespace
+
+std::optional<std::int64_t> next_retention(const storage::Log& log) {
+  if (log.segment_count() == 1 && log.size_bytes() == 0) return std::nullopt;
+  const auto segments = log.compactor().cleanable().segments;
+  if (segments.size() > 1 && segments[1].base_offset <= log.log_start_offset()) return DuePartitions::kNextRound;
+  const storage::LogConfig& config = log.config();
+  if (!config.cleanup_delete && !config.uploads_segments) return std::nullopt;
+  const auto later_bytes = static_cast<std::int64_t>(log.size_bytes() - segments.front().size_bytes);
+  const std::int64_t bytes_max = config.disk_retention_bytes();
+  if (bytes_max >= 0 && later_bytes >= bytes_max) return DuePartitions::kNextRound;
+  if (config.disk_retention_ms() < 0) return std::nullopt;
+  const std::int64_t timestamp = segments.front().largest_timestamp;
+  return reminder_after(config.uploads_segments ? std::min(timestamp, wall_ms_here()) : timestamp,
+                        config.disk_retention_ms());
+}
 
 Task<void> check_due_isrs(DuePartitions& due) {
   TurnBudget budget;

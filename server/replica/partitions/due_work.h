@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <unordered_set>
 
 #include "server/replica/partitions/due_partitions.h"
@@ -12,6 +13,10 @@ Task<void> check_due_isrs(DuePartitions& due);
 
 // Removes the producers that were idle for producer.id.expiration.ms.
 Task<void> expire_due_producers(DuePartitions& due);
+
+// Returns when the first segment may be deleted if the log does not change.  A time in the past repeats a deletion that
+// has failed.
+std::optional<std::int64_t> next_retention(const storage::Log& log);
 
 // Deletes old segments of the logs that are not compacted.
 Task<void> apply_due_retention(DuePartitions& due);

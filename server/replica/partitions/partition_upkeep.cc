@@ -22,6 +22,26 @@ Task<void> PartitionUpkeep::apply_retention() {
     core_.carry_out(core_.state.log_start_moved(core_.log->log_start_offset()));
 }
 
+Task<void> PartitionUpkeep::trim(std::uint64_t segment_bytes_min) {
+  const auto self = core_.partition.shared_from_this();
+  const auto extent = [this] {
+    return std::tuple(core_.log->segment_count(), core_.log->size_bytes() - core_.log->retention().surplus_bytes(),
+                      core_.log->tiering().local_start_offset());
+  };
+  const auto before = extent();
+  {
+    const auto turn = co_await core_.changes.turn();
+    if (core_.stopped) co_return;
+    co_await core_.log->retention().locate_log_start();
+    const auto rolled = co_await core_.log->retention().roll_early(segment_bytes_min);
+    if (!rolled) std::ignore = failures_.failed(rolled.error());
+  }
+  if (!core_.log->config().cleanup_compact) co_await apply_retention();
+  if (core_.stopped || extent() == before) co_return;
+  core_.partition.log_moved();
+  start_if_due();
+}
+
 Task<void> PartitionUpkeep::do_chores() {
   const auto self = core_.partition.shared_from_this();
   if (core_.stopped || is_doing_chores_) co_return;

@@ -21,6 +21,9 @@ class PartitionUpkeep {
   Task<Result<void>> raise_log_start(Offset offset);
   // Deletes the segments that are past retention.
   Task<void> apply_retention();
+  // Makes the log as small as whole segments allow, because its size counts against a limit.  See
+  // LogRetention::roll_early().  The retention of a compacted log is left to the cleaner.
+  Task<void> trim(std::uint64_t segment_bytes_min);
 
   // Runs LogFlusher::do_chores(), unless it is already running.
   Task<void> do_chores();

@@ -38,9 +38,9 @@ void TenantBudget::follow(const TenantLimits& limits, std::uint64_t version, Ins
   const std::lock_guard lock(following_);
   if (version <= version_) return;
   version_ = version;
-  follow_bytes(produce, limits.produce_bytes_per_second, limits.cluster_produce, now);
-  follow_bytes(fetch, limits.fetch_bytes_per_second, limits.cluster_fetch, now);
-  cpu.set_rate(rate_of(limits.cpu_percent) * kNanosecondsPerPercent);
+  follow_bytes(produce, limits.on_this_broker(limits.produce_bytes_per_second), limits.cluster_produce, now);
+  follow_bytes(fetch, limits.on_this_broker(limits.fetch_bytes_per_second), limits.cluster_fetch, now);
+  cpu.set_rate(rate_of(limits.on_this_broker(limits.cpu_percent)) * kNanosecondsPerPercent);
   follow_changes(mutations, limits.mutations_per_second);
   follow_changes(changes, limits.changes_per_second);
   weight = limits.weight;

@@ -52,6 +52,17 @@ TEST_F(TenantBudgetTest, KeepsDebtAndTurnsForANewShareButNotForANewLimit) {
   EXPECT_FALSE(budget.produce.update(turn, now));
 }
 
+TEST_F(TenantBudgetTest, DoublesOnlyTheLimitsOfABrokerThatStandsIn) {
+  limits = {.connections = INT64_MAX, .produce_bytes_per_second = 400, .fetch_bytes_per_second = 400, .cpu_percent = 1};
+  limits.cluster_fetch.limit = 500;
+  limits.stands_in = true;
+  follow();
+  EXPECT_EQ(budget.produce.rate(), 800);
+  EXPECT_EQ(budget.fetch.rate(), 500);
+  EXPECT_EQ(budget.cpu.rate(), 2e7);
+  EXPECT_EQ(limits.on_this_broker(limits.connections), INT64_MAX);
+}
+
 TEST_F(TenantBudgetTest, LimitsChangesByDefault) {
   follow();
   EXPECT_EQ(budget.changes.reserve(30'100, now)->paid, now + 1s);

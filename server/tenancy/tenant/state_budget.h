@@ -15,6 +15,8 @@ inline constexpr std::int64_t kStateBytesDefaultMin = std::int64_t{8} << 20;
 
 // Returns max.state.bytes, or its default, which follows from the other limits and the memory of this process.
 std::int64_t state_bytes_max(const TenantLimits& limits);
+// Returns what this broker admits of it now.  See TenantLimits::stands_in.
+std::int64_t state_bytes_here(const TenantLimits& limits);
 
 // The purpose of more state.  Each value is the percentage of max.state.bytes up to which it is admitted.
 enum class StateUse : std::uint8_t {
@@ -24,8 +26,12 @@ enum class StateUse : std::uint8_t {
   small_growth = 150,  // The same for a small one, which a large one must not block.
 };
 
-// Returns whether a tenant whose state_bytes_max() is `bytes_max` may have `bytes` more.
+// Returns whether a tenant whose state_bytes_here() is `bytes_max` may have `bytes` more.  Its producers count up to
+// three quarters of that, because the idle ones are about to be removed.
 bool has_room_for_state(const TenantUsage& usage, std::int64_t bytes_max, std::int64_t bytes, StateUse use);
+
+// Returns whether it may have so many more producers of one partition each.  Other state leaves them a quarter.
+bool has_room_for_producers(const Tenant& tenant, std::size_t count, StateUse use = StateUse::creation);
 
 // Counts the memory of one object in the state of a tenant, until it is destroyed.  One thread at a time uses it.
 class StateCharge {

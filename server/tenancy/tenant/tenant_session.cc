@@ -18,7 +18,7 @@ std::int64_t TenantSession::default_connections_max(bool owns_listener) const {
 
 bool TenantSession::count_connection(const Tenant& of, bool owns_listener) {
   if (counted_in_) return true;
-  const std::optional<std::int64_t>& limit = of.settings().limits.connections;
+  const std::optional<std::int64_t> limit = of.settings().limits.on_this_broker(of.settings().limits.connections);
   if (++of.usage()->connections > limit.value_or(default_connections_max(owns_listener))) {
     --of.usage()->connections;
     return false;

@@ -251,10 +251,7 @@ LinkResult<std::shared_ptr<const Tenant>> CopiedPartition::admit_for_tenant(cons
   if (!tenant->is_active()) return LinkError{"The tenant is suspended.", true};
   if (!tenant->refusal_of_records().empty())
     return LinkError{"The tenant has reached its limit of stored bytes.", true};
-  const std::int64_t bytes_max = state_bytes_max(tenant->settings().limits);
-  if (piece.highest_producer_id == kNoProducerId ||
-      has_room_for_state(*tenant->usage(), bytes_max, TenantUsage::kProducerBytes, StateUse::growth))
-    return tenant;
+  if (piece.highest_producer_id == kNoProducerId || has_room_for_producers(*tenant, 1, StateUse::growth)) return tenant;
   partition_->log().appender().forget_expired_producers();  // Old records have many that the source has removed.
   partition_->log_moved();
   return LinkError{"The producers of the tenant exceed its limit max.state.bytes.", true};
