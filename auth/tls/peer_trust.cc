@@ -4,6 +4,9 @@
 
 #include <openssl/err.h>
 
+#include "auth/tls/certificate_ids.h"
+#include "auth/tls/revocations.h"
+
 namespace muir::auth {
 namespace {
 
@@ -44,20 +47,12 @@ int index_of_trust() {
   return index;
 }
 
-// OpenSSL's callback for the certificates of a peer.
-int verify_peer(X509_STORE_CTX* context, void* trust) {
-  const void* const connection = ::X509_STORE_CTX_get_ex_data(context, ::SSL_get_ex_data_X509_STORE_CTX_idx());
-  if (void* const own = ::SSL_get_ex_data(static_cast<const SSL*>(connection), index_of_trust())) trust = own;
-  if (trust == nullptr) return ::X509_verify_cert(context) == 1 ? 1 : 0;
-  const STACK_OF(X509)* const sent = ::X509_STORE_CTX_get0_untrusted(context);
-  std::vector<X509*> chain;
-  chain.reserve(static_cast<std::size_t>(std::max(sk_X509_num(sent), 0)));
-  for (int i = 0; i < sk_X509_num(sent); ++i) chain.push_back(sk_X509_value(sent, i));
-  int error = chain.empty() ? X509_V_ERR_UNSPECIFIED : static_cast<const PeerTrust*>(trust)->verify(chain);
-  if (error == X509_V_OK) error = check_host(::X509_STORE_CTX_get0_param(context), chain.front());
-  ::ERR_clear_error();  // Of the tries that failed.
-  ::X509_STORE_CTX_set_error(context, error);
-  return error == X509_V_OK ? 1 : 0;
+// A server keeps the path for later checks of the connection.
+int admit_path(SSL* connection, const std::string& ids) {
+  if (::SSL_is_server(connection) != 1) return X509_V_OK;
+  const Revocations* const revocations = Revocations::installed_in(connection);
+  if (revocations != nullptr && revocations->includes_any(ids)) return X509_V_ERR_CERT_REVOKED;
+  return keep_peer_ids(connection, ids) ? X509_V_OK : X509_V_ERR_OUT_OF_MEM;
 }
 
 }  // namespace
@@ -67,8 +62,14 @@ class PeerTrust::Search {
  public:
   Search(const PeerTrust& trust, std::span<X509* const> chain) : trust_(trust), chain_(chain) {}
 
+  // OpenSSL's callback for the certificates of a peer.
+  static int verify_peer(X509_STORE_CTX* context, void* trust);
+
+  int run();
+
+ private:
   // With chains that are in order this accepts what Java accepts, and no other path is looked for.
-  int run() {
+  int find_path() {
     for (std::size_t i = 1; i < chain_.size(); ++i) {
       if (!is_named_issuer(chain_[i], chain_[i - 1])) return search();
       if (stands_for_anchor(chain_[i])) return check_in_order(chain_.first(i));
@@ -76,7 +77,6 @@ class PeerTrust::Search {
     return has_named_anchor(chain_.back()) ? check_in_order(chain_) : search();
   }
 
- private:
   // The keys of trusted issuers may have any size: the operator has chosen them.
   bool is_signed_by_sent(X509* certificate, X509* issuer) {
     EVP_PKEY* const key = ::X509_get0_pubkey(issuer);
@@ -121,7 +121,9 @@ class PeerTrust::Search {
         error = X509_V_ERR_INVALID_CA;
       else
         error = check_path(path, anchor.get(), trust_.strength_);
-      if (error == X509_V_OK) break;
+      if (error != X509_V_OK) continue;
+      ids_ = ids_of_path(path, anchor.get());
+      break;
     }
     return error;
   }
@@ -149,28 +151,51 @@ class PeerTrust::Search {
   const PeerTrust& trust_;
   const std::span<X509* const> chain_;
   std::vector<X509*> path_;
+  std::string ids_;  // Of the path that was found.
   int tries_left_ = kTriesMax;
 };
 
-int PeerTrust::verify(std::span<X509* const> chain) const {
-  if (chain.size() > kChainMax) return X509_V_ERR_CERT_CHAIN_TOO_LONG;
-  X509* const own = chain.front();
-  if (std::ranges::any_of(trusted_, [&](const auto& trusted) { return ::X509_cmp(trusted.get(), own) == 0; })) {
+int PeerTrust::Search::run() {
+  if (chain_.size() > kChainMax) return X509_V_ERR_CERT_CHAIN_TOO_LONG;
+  X509* const own = chain_.front();
+  if (std::ranges::any_of(trust_.trusted_, [&](const auto& trusted) { return ::X509_cmp(trusted.get(), own) == 0; })) {
     // Java looks at nothing else of such a certificate.
-    const bool is_accepted = strength_ == Strength::java || is_strong_enough(::X509_get0_pubkey(own), strength_);
+    ids_ = ids_of_path({}, own);
+    const Strength strength = trust_.strength_;
+    const bool is_accepted = strength == Strength::java || is_strong_enough(::X509_get0_pubkey(own), strength);
     return is_accepted ? X509_V_OK : X509_V_ERR_EE_KEY_TOO_SMALL;
   }
-  const int error = check_usage(own, peer_);
-  return error == X509_V_OK ? Search(*this, chain).run() : error;
+  const int error = check_usage(own, trust_.peer_);
+  return error == X509_V_OK ? find_path() : error;
 }
 
+int PeerTrust::Search::verify_peer(X509_STORE_CTX* context, void* trust) {
+  auto* const connection =
+      static_cast<SSL*>(::X509_STORE_CTX_get_ex_data(context, ::SSL_get_ex_data_X509_STORE_CTX_idx()));
+  if (void* const own = ::SSL_get_ex_data(connection, index_of_trust())) trust = own;
+  if (trust == nullptr) return ::X509_verify_cert(context) == 1 ? 1 : 0;
+  const STACK_OF(X509)* const sent = ::X509_STORE_CTX_get0_untrusted(context);
+  std::vector<X509*> chain;
+  chain.reserve(static_cast<std::size_t>(std::max(sk_X509_num(sent), 0)));
+  for (int i = 0; i < sk_X509_num(sent); ++i) chain.push_back(sk_X509_value(sent, i));
+  Search search(*static_cast<const PeerTrust*>(trust), chain);
+  int error = chain.empty() ? X509_V_ERR_UNSPECIFIED : search.run();
+  if (error == X509_V_OK) error = check_host(::X509_STORE_CTX_get0_param(context), chain.front());
+  if (error == X509_V_OK) error = admit_path(connection, search.ids_);
+  ::ERR_clear_error();  // Of the tries that failed.
+  ::X509_STORE_CTX_set_error(context, error);
+  return error == X509_V_OK ? 1 : 0;
+}
+
+int PeerTrust::verify(std::span<X509* const> chain) const { return Search(*this, chain).run(); }
+
 void PeerTrust::install(SSL_CTX* context) const {
-  ::SSL_CTX_set_cert_verify_callback(context, verify_peer, const_cast<PeerTrust*>(this));
+  ::SSL_CTX_set_cert_verify_callback(context, Search::verify_peer, const_cast<PeerTrust*>(this));
 }
 
 void PeerTrust::install_system_authorities(SSL_CTX* context) {
   ::SSL_CTX_set_default_verify_paths(context);
-  ::SSL_CTX_set_cert_verify_callback(context, verify_peer, nullptr);
+  ::SSL_CTX_set_cert_verify_callback(context, Search::verify_peer, nullptr);
 }
 
 bool PeerTrust::install(SSL* connection) const {

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 #include <openssl/crypto.h>
+#include <openssl/err.h>
 
 #include "wire/base/read_file.h"
 
@@ -111,6 +112,24 @@ TlsResult<std::vector<CertificatePtr>> read_pem_certificates(std::string_view te
   }
   if (certificates.empty()) return no_block(text, "certificate");
   return certificates;
+}
+
+TlsResult<std::vector<RevocationListPtr>> read_pem_revocation_lists(std::string_view text) {
+  std::vector<RevocationListPtr> lists;
+  std::string_view rest = text;
+  while (const auto block = next_block(rest, "X509 CRL")) {
+    const OwnedBytes der = decode_base64(block->base64);
+    const auto* begin = reinterpret_cast<const unsigned char*>(der.data());
+    lists.emplace_back(der.empty() ? nullptr : ::d2i_X509_CRL(nullptr, &begin, std::ssize(der)));
+    ::ERR_clear_error();
+    if (!lists.back()) return TlsError{fmt::format("revocation list {} of the PEM text is damaged", lists.size())};
+  }
+  // A list without its end, as in a file that is being written, must not silently end its revocations.
+  std::size_t begun = 0;
+  for (std::size_t at = 0; (at = text.find("BEGIN X509 CRL", at)) != std::string_view::npos; ++at) ++begun;
+  if (begun > lists.size()) return TlsError{"a revocation list of the PEM text is incomplete"};
+  if (lists.empty()) return no_block(text, "revocation list (X509 CRL)");
+  return lists;
 }
 
 TlsResult<KeyEntry> read_pem_key(std::string_view certificate_chain, std::string_view key,

@@ -12,4 +12,8 @@ TlsResult<KeyEntry> read_pem_key(std::string_view certificate_chain, std::string
 // One certificate at least.
 TlsResult<std::vector<CertificatePtr>> read_pem_certificates(std::string_view text);
 
+// One list at least.
+using RevocationListPtr = std::unique_ptr<X509_CRL, FreeWith<X509_CRL_free>>;
+TlsResult<std::vector<RevocationListPtr>> read_pem_revocation_lists(std::string_view text);
+
 }  // namespace muir::auth

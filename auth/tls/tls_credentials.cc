@@ -60,6 +60,11 @@ TlsResult<> TlsCredentials::read_authorities(const Texts& texts) {
   auto trusted = read_pem_certificates(texts.authorities);
   if (!trusted) return in_setting(kKey, trusted.error().message);
   if (!std::ranges::all_of(*trusted, has_usable_key)) return in_setting(kKey, kUsableKeys);
+  if (!texts.revocation_lists.empty()) {
+    auto revocations = Revocations::read(texts.revocation_lists, *trusted);
+    if (!revocations) return in_setting("ssl.crl", revocations.error().message);
+    revocations_ = std::move(*revocations);
+  }
   trust_.emplace(std::move(*trusted), Strength::strict);
   client_auth_ = texts.client_auth;
   if (texts.mapping_rules.empty()) return {};
@@ -78,7 +83,7 @@ bool TlsCredentials::install(SSL* connection, bool is_login) const {
   if (!trust_) return true;
   if (client_auth_ || is_login)
     ::SSL_set_verify(connection, verify_mode(client_auth_.value_or(TlsSettings::ClientAuth::required)), nullptr);
-  return trust_->install(connection);
+  return trust_->install(connection) && (!revocations_ || Revocations::install(connection, revocations_.get()));
 }
 
 }  // namespace muir::auth

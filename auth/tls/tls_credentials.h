@@ -7,6 +7,7 @@
 #include "auth/tls/client_hello.h"
 #include "auth/tls/peer_trust.h"
 #include "auth/tls/principal_mapper.h"
+#include "auth/tls/revocations.h"
 #include "auth/tls/store_contents.h"
 #include "auth/tls/tls_settings.h"
 
@@ -23,6 +24,7 @@ class TlsCredentials {
     std::string_view authorities;        // ssl.truststore.certificates
     std::string_view mapping_rules;      // ssl.principal.mapping.rules
     std::optional<TlsSettings::ClientAuth> client_auth;
+    std::string_view revocation_lists{};  // ssl.crl
   };
 
   // Takes about 1 ms for each certificate.  An error names the setting, and has no part of the key.
@@ -33,6 +35,7 @@ class TlsCredentials {
   bool install(SSL* connection, bool is_login) const;
 
   const PrincipalMapper* mapper() const { return mapper_ ? &*mapper_ : nullptr; }
+  const Revocations* revocations() const { return revocations_.get(); }  // Null if there are no lists.
   const TlsSessionScope& session_scope() const { return session_scope_; }
 
  private:
@@ -41,6 +44,7 @@ class TlsCredentials {
 
   std::optional<KeyEntry> key_;
   std::optional<PeerTrust> trust_;
+  std::shared_ptr<const Revocations> revocations_;
   std::optional<PrincipalMapper> mapper_;
   std::optional<TlsSettings::ClientAuth> client_auth_;
   TlsSessionScope session_scope_{};

@@ -6,6 +6,7 @@
 #include <openssl/err.h>
 
 #include "auth/tls/byte_bio.h"
+#include "auth/tls/certificate_ids.h"
 
 namespace muir::auth {
 namespace {
@@ -83,6 +84,8 @@ Result<> TlsFilter::begin(ByteView in) {
   const auto used = use(context_->new_connection());
   if (used && context_->settings().exports_send_keys) send_secret_ = std::make_unique<SendSecret>(ssl_.get());
   if (used && pause_) pause_->install(ssl_.get());
+  if (used && revocations_ && !Revocations::install(ssl_.get(), revocations_.get()))
+    return failure_ = TlsErrc::no_memory;
   return used;
 }
 
@@ -125,6 +128,7 @@ Result<TlsFilter::Progress> TlsFilter::handshake(ByteView& in, OwnedBytes& out) 
   is_open_ = result == 1;
   // The server's own part of the handshake was sent by an earlier call, because the client has responded to it.
   if (is_open_ && send_secret_) send_secret_->count_records(ByteView(out).subspan(sent_before));
+  if (is_open_ && revocations_ && Revocations::install(ssl_.get(), nullptr)) revocations_.reset();
   if (is_open_) return Progress::done;
   if (const Error error = failed(result, TlsErrc::handshake_failed)) return error;
   return Progress::needs_more;
@@ -134,6 +138,8 @@ std::optional<SendKey> TlsFilter::take_send_key() {
   if (!is_open_ || !send_secret_) return std::nullopt;
   return std::exchange(send_secret_, nullptr)->derive_key();
 }
+
+std::string TlsFilter::peer_certificate_ids() const { return is_open_ ? peer_ids(ssl_.get()) : std::string(); }
 
 Result<Principal> TlsFilter::principal() const {
   if (!context_) return Principal{};

@@ -53,6 +53,11 @@ class TlsFilter {
 
   bool has_peer_certificate() const { return is_open_ && ::SSL_get0_peer_certificate(ssl_.get()) != nullptr; }
 
+  // Makes a server's handshake reject these certificates.  Call it before the first byte.
+  void use_revocations(std::shared_ptr<const Revocations> revocations) { revocations_ = std::move(revocations); }
+  // Returns the ids of the client's verified path (certificate_ids.h), also after a resumption; empty without one.
+  std::string peer_certificate_ids() const;
+
   // Whom the client's certificate speaks for, once the handshake is done.  ANONYMOUS on the client's side.
   Result<Principal> principal() const;
 
@@ -100,6 +105,7 @@ class TlsFilter {
   const std::shared_ptr<const TlsContext> context_;    // Null on the client's side.
   const std::shared_ptr<const TlsClient> client_;      // Null on the server's side.
   std::shared_ptr<const TlsCredentials> credentials_;  // Null if those of the context apply.
+  std::shared_ptr<const Revocations> revocations_;     // Null after the handshake.
   std::unique_ptr<ClientHelloPause> pause_;
   SslPtr ssl_;
   std::unique_ptr<SendSecret> send_secret_;  // Null unless take_send_key() can return a key.

@@ -1,9 +1,13 @@
+#include <algorithm>
 #include <set>
 #include <string_view>
 
+#include "auth/sasl/scram_credential.h"
 #include "server/errors/api_error.h"
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/forward.h"
+#include "server/metadata/metadata_image.h"
+#include "server/request/client_proof.h"
 #include "server/request/serve.h"
 #include "wire/schema/alter_user_scram_credentials_request.h"
 #include "wire/schema/alter_user_scram_credentials_response.h"
@@ -30,6 +34,28 @@ Response refuse(RequestContext& ctx, const Request& request, const ApiError& err
   return response;
 }
 
+// A client that changes its own credentials needs the response, and a second request for the other mechanism.  So its
+// connection lasts with the credential that it sets, or with the one that it leaves.
+void follow_own_change(RequestContext& ctx, const Request& request) {
+  const Session& session = ctx.session();
+  if (session.proof == nullptr || !session.proof->password) return;
+  if (session.tenant != nullptr && !has_users_of_tenant(session)) return;
+  PasswordProof& proof = *session.proof->password;
+  const ScramImage& scram = ctx.access_image().scram;
+  const auto set = std::ranges::find(request.upsertions, proof.user, [](const auto& one) { return one.name; });
+  if (const auto mechanism = set == request.upsertions.end() ? std::nullopt : auth::scram_mechanism(set->mechanism))
+    proof.add(scram, password_id(auth::scram_credential(*mechanism, set->salted_password, {}, 0).stored_key));
+  const auto deleted = std::ranges::find(request.deletions, proof.user, [](const auto& one) { return one.name; });
+  if (deleted == request.deletions.end()) return;
+  for (const auth::ScramMechanism mechanism : auth::kScramMechanisms) {
+    const auto number = static_cast<std::int8_t>(mechanism);
+    const auto other = PasswordProof::current(scram, proof.user, number);
+    if (number == deleted->mechanism || !other || !proof.holds_in(scram)) continue;
+    proof.add(scram, other->id);
+    proof.is_plain = false;
+  }
+}
+
 }  // namespace
 
 // AlterUserScramCredentials (API key 51): sets and deletes SCRAM credentials of users (KIP-554).  Version 0.  Forwarded
@@ -37,6 +63,7 @@ Response refuse(RequestContext& ctx, const Request& request, const ApiError& err
 Task<Response> handle(RequestContext& ctx, const Request& request) {
   if (!ctx.may_access_cluster())
     co_return refuse(ctx, request, ApiError::with_default_message(ErrorCode::CLUSTER_AUTHORIZATION_FAILED));
+  follow_own_change(ctx, request);
   auto response = co_await forward(ctx, request);
   if (!response) co_return refuse(ctx, request, ApiError(to_wire(response.error())));
   co_return std::move(*response);

@@ -4,12 +4,14 @@
 
 #include <sys/socket.h>
 
+#include "server/net/access_watch.h"
 #include "server/net/connection_moves.h"
 #include "server/net/handover.h"
 #include "server/net/pipeline.h"
 #include "server/net/tenant_admission.h"
 #include "server/net/vanished_peer.h"
 #include "server/replica/fetching/fetch_cancellation.h"
+#include "server/request/client_proof.h"
 #include "server/request/login/sasl_session.h"
 #include "server/request/proxy_session.h"
 #include "server/request/tenant_field.h"
@@ -18,6 +20,7 @@
 #include "server/runtime/metrics/shard_metrics.h"
 #include "server/runtime/socket_release.h"
 #include "server/tenancy/quota/client_throttle.h"
+#include "server/transport/client_certificates.h"
 #include "server/transport/errc.h"
 
 namespace muir::server {
@@ -65,7 +68,7 @@ PendingResponse last_response() { co_return NetErrc::closed_by_us; }
 }  // namespace
 
 Connection::Connection(const BeginRequest& begin_request, Session session, std::unique_ptr<Transport> transport,
-                       Memory memory, Limits limits, const ChooseTenant* choose_tenant,
+                       Memory memory, const Limits& limits, const ChooseTenant* choose_tenant,
                        const TenantAdmission* admission, ConnectionMoves* moves)
     : begin_request_(begin_request),
       choose_tenant_(choose_tenant),
@@ -207,6 +210,7 @@ Task<Result<>> Connection::shake_hands() {
     co_return proved.error();
   }
   session_.server_name = transport_->server_name();
+  if (transport_->has_peer_certificate()) ClientProof::of(session_).certificates = client_certificate_ids(*transport_);
   if (speaks_sasl(session_.security_protocol)) co_return ok();
   count_event(session_.listener_name, ChannelEvent::logins);
   session_.become(std::move(*proved));
@@ -228,6 +232,7 @@ Task<Error> Connection::run() {
     if (choose_tenant_ != nullptr) (*choose_tenant_)(session_);
     client_is_known();
   }
+  if (served && watch_ != nullptr) watch_->check(*this);
   while (served && !is_moving_) {
     is_reading_ = true;
     if (frames_.pending() == 0) served = co_await transport_->wait_readable();  // resume() may have left bytes.
@@ -263,7 +268,9 @@ Task<Result<>> Connection::serve_requests() {
       const auto unmuted = co_await until_unmuted();
       if (!unmuted) co_return unmuted.error();
     }
-    if (!was_known && is_known(session_)) client_is_known();
+    if (was_known || !is_known(session_)) continue;
+    client_is_known();
+    if (watch_ != nullptr) watch_->check(*this);
   } while (!frames_.rest());
   co_return ok();
 }
@@ -353,6 +360,7 @@ Task<Result<>> Connection::serve(Frame frame) {
     const auto room = co_await answers_.has_room();
     if (!room) co_return room.error();
   }
+  if (is_closed()) co_return NetErrc::closed_by_us;  // The frame may have been received before its access ended.
   auto begun = co_await begin_request_(session_, std::move(frame));
   if (!begun) co_return begun.error();
   if (session_.proxied && !session_.proxied->close_client) {

@@ -16,6 +16,7 @@
 
 namespace muir::server {
 
+class AccessWatch;
 class ConnectionMoves;
 class TenantAdmission;
 struct PassedConnection;
@@ -58,10 +59,10 @@ class Connection final : public boost::intrusive::list_base_hook<>, private Time
     std::unique_ptr<Transport> transport;  // It has left its shard.
   };
 
-  // `begin_request` and the last three, which may be null, outlive the connection.
+  // `begin_request`, `limits` and the last three, which may be null, outlive the connection.
   Connection(const BeginRequest& begin_request, Session session, std::unique_ptr<Transport> transport, Memory memory,
-             Limits limits, const ChooseTenant* choose_tenant = nullptr, const TenantAdmission* admission = nullptr,
-             ConnectionMoves* moves = nullptr);
+             const Limits& limits, const ChooseTenant* choose_tenant = nullptr,
+             const TenantAdmission* admission = nullptr, ConnectionMoves* moves = nullptr);
 
   // Serves the connection.  Returns when it is closed and none of its requests is in progress.  The error is the
   // reason.  Returns no error if the connection moves to another shard; ConnectionMoves::begin() was called then.
@@ -93,6 +94,9 @@ class Connection final : public boost::intrusive::list_base_hook<>, private Time
   // Continues a connection that another process has released.  Call it before run().
   void resume(ByteView unread);
 
+  // Lets `watch` check the client after its handshake and its login.  Call it before run().
+  void set_watch(const AccessWatch& watch) { watch_ = &watch; }
+
   const Session& session() const { return session_; }
 
   // The time when it last began or finished a request, as far as the idle timer knows.
@@ -123,9 +127,10 @@ class Connection final : public boost::intrusive::list_base_hook<>, private Time
   const ChooseTenant* const choose_tenant_;
   const TenantAdmission* const admission_;
   ConnectionMoves* const moves_;
+  const AccessWatch* watch_ = nullptr;
   Session session_;
   std::unique_ptr<Transport> transport_;
-  const Limits limits_;
+  const Limits& limits_;
   RequestMemory& request_memory_;
   FrameReader frames_;
   ResponseQueue answers_;

@@ -36,8 +36,9 @@ ConnectionRunner::ConnectionRunner(Services& services, const std::vector<Shard*>
       limits_(limits),
       admission_(admission),
       ended_(std::move(ended)),
-      begin_request_(
-          [&services](Session& session, Frame frame) { return begin_request(services, session, std::move(frame)); }),
+      begin_request_([&services, &homes](Session& session, Frame frame) {
+        return begin_request(services, session, std::move(frame), &homes);
+      }),
       choose_tenant_([&services](Session& session) { choose_tenant(services, session); }),
       moves_(data_shards) {}
 
@@ -66,9 +67,12 @@ void ConnectionRunner::spawn(ShardConnections& home, std::unique_ptr<Connection>
 
 Task<void> ConnectionRunner::serve(ShardConnections& home, std::unique_ptr<Connection> connection) {
   home.open.push_back(*connection);
+  home.access.opened(connection->session());
+  connection->set_watch(home.access);
   moves_.set_connections(home.open.size());
   const Error why = co_await connection->run();
   home.open.erase(home.open.iterator_to(*connection));
+  home.access.closed();
   moves_.set_connections(home.open.size());
   // A separate coroutine, so that the frame of every open connection does not contain the state that only its end
   // needs.

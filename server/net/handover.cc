@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "auth/sasl/scram_credential.h"
+#include "server/metadata/metadata_cache.h"
+#include "server/request/client_proof.h"
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
 #include "server/tenancy/tenant/tenant_session.h"
@@ -19,6 +22,20 @@ bool restore_tenant(Services& services, const PassedConnection& passed, Session&
   session.tenancy->is_own_user = passed.is_tenant_user;
   return attend_tenant(services, session).empty() && session.tenant != nullptr &&
          session.tenant->cluster_id() == passed.tenant_cluster_id;
+}
+
+// The state has no credential, so the connection depends on the user's present one.  Returns false if it needs one that
+// does not exist.
+bool restore_proof(Services& services, const PassedConnection& passed, Session& session) {
+  if (!ends_with_credentials(session, closes_on_removal(services))) return true;
+  if (passed.sasl.is_by_token) return false;
+  const auto scram = auth::parse_scram_mechanism(passed.sasl.mechanism);
+  if (!scram && !(passed.sasl.mechanism == "PLAIN" && passed.is_tenant_user)) return true;
+  const MetadataImagePtr users = has_users_of_tenant(session) ? session.tenant->access() : services.metadata.image();
+  std::optional<std::int8_t> number;
+  if (scram) number = static_cast<std::int8_t>(*scram);
+  ClientProof::of(session).password = PasswordProof::current(users->scram, session.principal.name, number);
+  return session.proof->password.has_value();
 }
 
 }  // namespace
@@ -57,7 +74,8 @@ bool PassedConnection::restore(Services& services, Session& session) const {
     session.become(*sasl.principal);
     session.is_authenticated = true;
   }
-  return session.is_authenticated && restore_tenant(services, *this, session);
+  return session.is_authenticated && restore_tenant(services, *this, session) &&
+         restore_proof(services, *this, session);
 }
 
 void Handover::keep_only(const std::vector<Endpoint>& endpoints) {

@@ -77,10 +77,10 @@ struct IdleConnections : ::testing::Test {
     session.is_authenticated = true;
     session.listener_name = "PLAINTEXT";
     session.client_host = "127.0.0.1";
-    const Connection::Limits limits{1 << 20, 1 << 20, std::chrono::minutes(10)};
+    static constexpr Connection::Limits kLimits{1 << 20, 1 << 20, std::chrono::minutes(10)};
     tasks.spawn("connection", run(open, std::make_unique<Connection>(
                                             begin_request, std::move(session), plain_transport(shard, ends[0]),
-                                            Connection::Memory{pool, requests, held}, limits)));
+                                            Connection::Memory{pool, requests, held}, kLimits)));
   }
 
   void connect_all() {

@@ -2,10 +2,13 @@
 
 #include <fmt/format.h>
 
+#include "auth/tls/certificate_ids.h"
+#include "auth/tls/stores.h"
 #include "server/config/config_text.h"
 #include "server/config/listener_values.h"
 #include "server/runtime/log.h"
 #include "server/transport/kernel_tls.h"
+#include "wire/base/read_file.h"
 
 namespace muir::server {
 namespace {
@@ -33,6 +36,37 @@ struct KeysOf {
   std::string text(std::string_view key) const { return listener_value(config, listener, key).value_or(""); }
   bool boolean(std::string_view key) const { return text(key) == "true"; }
 };
+
+FileStamp stamp_of_file(const std::string& path) {
+  TlsSettings only_this;
+  only_this.truststore.location = path;
+  return stamps_of(only_this).front();
+}
+
+// A list for all listeners does not concern one that requests no certificate.
+ConfigResult<ListenerTrust> read_listener_trust(const TlsSettings& settings, const std::optional<std::string>& lists) {
+  ListenerTrust trust;
+  if (settings.client_auth == TlsSettings::ClientAuth::none) return trust;
+  const auto store = auth::load_trust_store(settings, true);
+  if (!store) return invalid_config(store.error().message);
+  if (*store)
+    for (const auth::CertificatePtr& anchor : (*store)->trusted) trust.anchors.insert(auth::anchor_id(anchor.get()));
+  if (!lists) return trust;
+  if (!*store) return invalid_config(fmt::format("{} needs a trust store", kRevocationListKey));
+  const auto text = read_named_file(*lists);
+  if (!text) return invalid_config(fmt::format("{}: {}", kRevocationListKey, text.error().message));
+  auto revocations = auth::Revocations::read(*text, (*store)->trusted);
+  if (!revocations)
+    return invalid_config(fmt::format("{}: {}: {}", kRevocationListKey, *lists, revocations.error().message));
+  trust.revocations = std::move(*revocations);
+  if (const std::string why = trust.revocations->outdated(); !why.empty())
+    log_warn("Loaded a revocation list that is out of date", field("file", *lists), field("why", why));
+  return trust;
+}
+
+ConfigError cannot_set_up_listener(const Endpoint& listener, std::string_view why) {
+  return invalid_config(fmt::format("Failed to set up TLS for the listener {}: {}", listener.listener_name, why));
+}
 
 }  // namespace
 
@@ -100,19 +134,24 @@ ConfigResult<> ListenerTls::read(const Endpoint& listener, const BrokerConfig& c
   if (!speaks_tls(listener.security_protocol)) return {};
   const TlsSettings settings = tls_settings(config, listener);
   std::vector<FileStamp> files = stamps_of(settings);  // Taken first, so that a later change is detected.
+  const auto lists = KeysOf{config, listener.listener_name}.optional(kRevocationListKey);
+  if (lists) files.push_back(stamp_of_file(*lists));
   const auto old = before.served_.find(listener.listener_name);
   if (old != before.served_.end() && old->second.files == files && old->second.context->settings() == settings) {
     served_.insert(*old);
     return {};
   }
   auto context = auth::TlsContext::create(settings, listener.listener_name, clock);
-  if (!context)
-    return invalid_config(
-        fmt::format("Failed to set up TLS for the listener {}: {}", listener.listener_name, context.error().message));
+  if (!context) return cannot_set_up_listener(listener, context.error().message);
+  auto trust = read_listener_trust(settings, lists);
+  if (!trust) return cannot_set_up_listener(listener, trust.error().message);
+  if (lists && !trust->revocations && has_own_value(config, listener.listener_name, kRevocationListKey))
+    log_warn("A revocation list has no effect without ssl.client.auth", field("listener", listener.listener_name));
   if ((*context)->has_empty_trust_store())
     log_warn("Trust store has no trusted certificate, or its password is missing",
              field("listener", listener.listener_name), field("file", settings.truststore.location.value_or("")));
-  served_[listener.listener_name] = {std::move(*context), std::move(files)};
+  served_[listener.listener_name] = {std::move(*context), std::move(files),
+                                     std::make_shared<const ListenerTrust>(std::move(*trust))};
   return {};
 }
 
@@ -133,6 +172,11 @@ std::vector<std::string> ListenerTls::names() const {
 ListenerTls::Context ListenerTls::of(std::string_view listener) const {
   const auto at = served_.find(listener);
   return at == served_.end() ? nullptr : at->second.context;
+}
+
+const ListenerTrust* ListenerTls::trust_of(std::string_view listener) const {
+  const auto at = served_.find(listener);
+  return at == served_.end() ? nullptr : at->second.trust.get();
 }
 
 ConfigResult<> ListenerTls::check_successor_of(const ListenerTls& before) const {

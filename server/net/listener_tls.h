@@ -2,10 +2,12 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "auth/tls/revocations.h"
 #include "auth/tls/tls_context.h"
 #include "server/config/broker_config.h"
 #include "server/transport/file_stamp.h"
@@ -22,6 +24,14 @@ auth::TlsSettings client_tls_settings(const BrokerConfig& config, const std::str
 
 // Returns the error for the operator if those settings cannot be used.
 ConfigError cannot_set_up_client(const std::string& listener, const auth::TlsError& why);
+
+inline constexpr std::string_view kRevocationListKey = "muir.ssl.crl.location";
+
+// The client certificates that a listener accepts, by the ids of auth/tls/certificate_ids.h.
+struct ListenerTrust {
+  std::set<std::string, std::less<>> anchors;            // Empty if it requests none, or has no trust store.
+  std::shared_ptr<const auth::Revocations> revocations;  // May be null.
+};
 
 // The TLS contexts of the listeners of a process, by listener name.  A value: changed settings create a new one.
 // Creating one reads files and derives keys, so it blocks: do it at start or on the thread pool.
@@ -45,6 +55,7 @@ class ListenerTls {
 
   // Returns null for a listener without TLS.
   Context of(std::string_view listener) const;
+  const ListenerTrust* trust_of(std::string_view listener) const;
 
   // Checks whether this may replace `before` while the listeners run.  The error has Kafka's words.
   ConfigResult<> check_successor_of(const ListenerTls& before) const;
@@ -56,6 +67,7 @@ class ListenerTls {
   struct Served {
     Context context;
     std::vector<FileStamp> files;
+    std::shared_ptr<const ListenerTrust> trust;
   };
 
   ConfigResult<> read(const Endpoint& listener, const BrokerConfig& config, const ListenerTls& before,

@@ -21,6 +21,7 @@
 #include "server/runtime/metrics/shard_metrics.h"
 #include "server/tenancy/tenant/tenant_cache.h"
 #include "server/tenancy/tenant/tenant_session.h"
+#include "server/transport/client_certificates.h"
 #include "server/transport/errc.h"
 #include "server/transport/tls_transport.h"
 #include "storage/disk/descriptor_reserve.h"
@@ -72,6 +73,7 @@ struct NetServer::NewConnection {
   int fd = -1;
   Session session;
   ListenerTls::Context tls;
+  std::shared_ptr<const auth::Revocations> revocations;
   std::optional<PassedConnection> passed;
 };
 
@@ -92,7 +94,8 @@ NetServer::NetServer(Services& services, std::vector<Shard*> shards, Options opt
   if (options.listener_shard != nullptr) serving.push_back(options.listener_shard);
   for (Shard* shard : serving) {
     const RequestMemory::Limits limits{share(options.requests.bytes_max), share(options.requests.principal_bytes_max)};
-    homes_.push_back(std::make_unique<ShardConnections>(*shard, limits, share(options.held_response_bytes_max)));
+    homes_.push_back(
+        std::make_unique<ShardConnections>(services, *shard, limits, share(options.held_response_bytes_max)));
   }
 }
 
@@ -310,6 +313,11 @@ void NetServer::visit_sessions(std::size_t shard, const std::function<void(const
   for (const Connection& connection : homes_[shard]->open) visit(connection.session());
 }
 
+void NetServer::visit_listeners(const std::function<void(const Endpoint&, const SaslListener&)>& visit) const {
+  for (const auto& listener : listeners_)
+    if (!listener->is_closed) visit(listener->endpoint, listener->sasl);
+}
+
 std::int64_t NetServer::request_bytes(std::size_t shard) const { return homes_[shard]->requests.used(); }
 
 void NetServer::set_limits(const ConnectionLimits& limits) {
@@ -336,6 +344,10 @@ void NetServer::set_sasl_listeners(const std::map<std::string, SaslListener, std
       if (listener->sasl != nullptr && found != listeners.end()) listener->sasl = found->second;
     }
   });
+  for (const auto& home : homes_) {
+    const auto tell = [&access = home->access, listeners] { access.set_sasl_listeners(listeners); };
+    Shard::current()->tasks().spawn("change the logins", run_on(home->shard, tell));
+  }
 }
 
 // Returns whether the connection may be served.  If not, the socket is closed, or held because its address opens too
@@ -406,6 +418,7 @@ Task<void> NetServer::deal(ListeningSocket::Accepted accepted, const Listener& l
   const auto connection = std::make_shared<NewConnection>();
   Session& session = connection->session;
   session.connection_id = connections_made_++;
+  session.opened_at = acceptor_.clock().now();
   session.listener_name = listener.name();
   session.security_protocol = listener.endpoint.security_protocol;
   session.is_controller_listener = listener.is_controller_listener;
@@ -417,7 +430,9 @@ Task<void> NetServer::deal(ListeningSocket::Accepted accepted, const Listener& l
   if (listener.sasl != nullptr) session.sasl = std::make_shared<SaslSession>(listener.sasl);
 
   connection->fd = accepted.fd;
-  connection->tls = tls_.get()->of(listener.name());
+  const auto tls = tls_.get();
+  connection->tls = tls->of(listener.name());
+  if (connection->tls) connection->revocations = tls->trust_of(listener.name())->revocations;
   CHECK(speaks_tls(session.security_protocol) == (connection->tls != nullptr));
   if (passed != nullptr) connection->passed = std::move(*passed);
 
@@ -436,8 +451,9 @@ Task<void> NetServer::deal(ListeningSocket::Accepted accepted, const Listener& l
 }
 
 void NetServer::begin_serving(ShardConnections& home, NewConnection& accepted) {
-  auto& [fd, session, tls, passed] = accepted;
+  auto& [fd, session, tls, revocations, passed] = accepted;
   auto transport = tls ? tls_transport(home.shard, fd, std::move(tls), home.tls) : plain_transport(home.shard, fd);
+  if (revocations) reject_revoked(*transport, std::move(revocations));
   runner_.start(home, std::move(session), std::move(transport), passed ? &*passed : nullptr);
 }
 

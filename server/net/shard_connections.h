@@ -4,6 +4,7 @@
 #include <set>
 #include <vector>
 
+#include "server/net/access_watch.h"
 #include "server/net/connection.h"
 #include "server/net/connection_quota.h"
 #include "server/net/drain.h"
@@ -18,8 +19,8 @@ namespace muir::server {
 // Owner: the NetServer.  Used on that shard.
 class ShardConnections {
  public:
-  ShardConnections(Shard& s, RequestMemory::Limits request_limits, std::int64_t held_bytes_max)
-      : shard(s), requests(request_limits), held_answers(held_bytes_max) {}
+  ShardConnections(Services& services, Shard& s, RequestMemory::Limits request_limits, std::int64_t held_bytes_max)
+      : shard(s), requests(request_limits), held_answers(held_bytes_max), access(services, open) {}
 
   struct Inactive {
     Instant since;
@@ -81,6 +82,7 @@ class ShardConnections {
   UnsentResponses held_answers;
   TlsWorkbench tls;
   boost::intrusive::list<Connection> open;
+  AccessWatch access;
   TaskGroup broker_tasks;
   TaskGroup controller_tasks;
 };

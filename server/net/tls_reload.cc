@@ -6,8 +6,21 @@
 #include "server/net/tls_change.h"
 #include "server/runtime/log.h"
 #include "server/runtime/shard.h"
+#include "server/runtime/troubles.h"
 
 namespace muir::server {
+namespace {
+
+void report_revocation_lists(const ListenerTls& tls, const std::string& refused) {
+  const bool is_about_list = refused.find(kRevocationListKey) != std::string::npos;
+  troubles().set(Job::revocation_list, kRevocationListKey, is_about_list ? refused : "");
+  for (const std::string& listener : tls.names()) {
+    const auto& revocations = tls.trust_of(listener)->revocations;
+    troubles().set(Job::revocation_list, listener, revocations ? revocations->outdated() : "");
+  }
+}
+
+}  // namespace
 
 void TlsReload::begin_with(ConfigPtr config) {
   config_ = std::move(config);
@@ -49,6 +62,7 @@ void TlsReload::apply(const TlsChange& change) {
   std::string why;
   for (const TlsChange::Refusal& refusal : change.refusals()) why += (why.empty() ? "" : "; ") + refusal.why.message;
   if (!why.empty() && why != refused_) log_error("TLS of the listeners was not replaced", field("why", why));
+  report_revocation_lists(*tls_.get(), why);
   refused_ = std::move(why);
 }
 

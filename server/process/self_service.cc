@@ -1,45 +1,28 @@
 #include "server/process/self_service.h"
 
-#include <algorithm>
 #include <utility>
 
+#include "server/admin/http/login_watch.h"
 #include "server/client/admin/tenant_client.h"
 #include "server/client/connection/detour.h"
-#include "server/config/config_text.h"
 #include "server/metadata/metadata_image.h"
+#include "server/metadata/password_proof.h"
+#include "server/process/tenant_door.h"
 #include "server/runtime/log.h"
 #include "server/tenancy/audit/audit_log.h"
 #include "server/tenancy/quota/client_quota_manager.h"
 #include "server/tenancy/quota/tenant_budget.h"
-#include "server/tenancy/tenant/tenant_cache.h"
-#include "server/tenancy/tenant/tenant_security.h"
+#include "server/tenancy/tenant/tenant.h"
 
 namespace muir::server {
 namespace {
 
 constexpr std::chrono::seconds kTenantApiTimeMax{30};
 
-// Returns the tenant's own listener, or else a shared one.  A tenant with host names prefers one with TLS.
-std::string listener_shown_to(const Tenant& tenant, const TenantCache& tenants, const BrokerConfig& config) {
-  const bool has_names = !tenant.settings().server_names.empty() || !tenant.settings().advertised_host.empty();
-  const Endpoint* shared = nullptr;
-  for (const Endpoint& listener : config.broker_listeners) {
-    if (!tenants.has_listener(listener.listener_name)) continue;
-    const auto owner = tenants.current()->by_address(listener.listener_name, "").tenant;
-    if (owner.get() == &tenant) return listener.listener_name;
-    if (!owner && (shared == nullptr || (has_names && !speaks_tls(shared->security_protocol)))) shared = &listener;
-  }
-  return shared == nullptr ? "" : shared->listener_name;
-}
-
-// A password is not enough for a tenant that requires client certificates.
-bool may_log_in_from(const Tenant& tenant, const std::string& peer) {
-  if (tenant.settings().state == TenantState::deleting) return false;
-  const TenantSecurity* const security = tenant.settings().security.get();
-  if (security == nullptr) return true;
-  const auto client_auth = security->keys().find("ssl.client.auth");
-  return security->allows_address(peer) &&
-         (client_auth == security->keys().end() || to_lower(client_auth->second) != "required");
+// The metrics open no Kafka connection, which would be counted.
+bool has_all_connections(const Tenant& tenant) {
+  const auto& limit = tenant.settings().limits.connections;
+  return limit && tenant.usage()->connections >= *limit;
 }
 
 }  // namespace
@@ -47,30 +30,43 @@ bool may_log_in_from(const Tenant& tenant, const std::string& peer) {
 SelfService::SelfService(MetricSources sources, const MetricsCollector& collector, bool is_writable, Scrape scrape)
     : sources_(std::move(sources)), collector_(collector), is_writable_(is_writable), scrape_(std::move(scrape)) {}
 
-Task<void> SelfService::find_tenant(std::string_view name, User& user) const {
-  const TenantCache& tenants = *sources_.services.tenants;
-  user.are_tenants_loaded = tenants.current() != nullptr;
-  if (user.are_tenants_loaded) user.tenant = tenants.current()->find(name);
-  if (user.tenant) user.listener = listener_shown_to(*user.tenant, tenants, sources_.services.config);
-  co_return;
-}
-
-BasicResult<HttpHandler, HttpResponse> SelfService::log_in(const BasicCredentials& given, const std::string& peer) {
+// A client that does not meet the other demands gets the response to a wrong password, so it cannot try passwords.
+BasicResult<HttpHandler, HttpResponse> SelfService::log_in(const BasicCredentials& given, const HttpRequest& first) {
   using enum TenantPasswords::Verdict;
   const std::size_t at = given.name.rfind('@');
   if (at == std::string::npos || given.password.empty()) return login_required();
-  User user{.name = given.name.substr(0, at)};
-  const std::string_view tenant_name = std::string_view(given.name).substr(at + 1);
-  sources_.run_on(*sources_.services.shards.front(), [&] { return find_tenant(tenant_name, user); });
-  if (!user.are_tenants_loaded) return HttpResponse{.status = 503, .body = "starting\n"};
-  const Tenant* const tenant = user.tenant && may_log_in_from(*user.tenant, peer) ? user.tenant.get() : nullptr;
-  const auto verdict = passwords_.check(tenant, user.name, given.password, peer);
-  if (verdict == too_frequent) return too_many_requests("There are too many attempts to log in from this address.");
-  if (tenant != nullptr && verdict != right_again)
-    sources_.services.audit.attempted_login(*tenant,
-                                            {user.name, peer, "HTTP", verdict == wrong ? "Authentication failed" : ""});
+  const TenantDoor door = TenantDoor::find(sources_, std::string_view(given.name).substr(at + 1));
+  if (!door.are_tenants_loaded) return HttpResponse{.status = 503, .body = "starting\n"};
+  const bool exists = door.tenant && door.tenant->settings().state != TenantState::deleting;
+  User user{given.name.substr(0, at), door.tenant, door.listener};
+  std::string_view refusal = exists ? door.refusal_of(first.peer, first.is_peer_the_client) : "";
+  if (!refusal.empty()) log_refusal(user, first.peer, refusal);
+  const auto verdict = passwords_.check(exists && refusal.empty() ? door.tenant.get() : nullptr, door.mechanisms,
+                                        user.name, given.password, first.peer);
+  if (verdict == too_frequent) return too_many_requests("There are too many attempts to log in.");
+  if (verdict == wrong && refusal.empty()) refusal = "Authentication failed";
+  if (exists && verdict != right_again)
+    sources_.services.audit.attempted_login(*door.tenant, {user.name, first.peer, "HTTP", refusal});
   if (verdict == wrong) return login_required();
+  watch(first, user, door.mechanisms);
   return HttpHandler([this, known = std::move(user)](const HttpRequest& request) { return respond(known, request); });
+}
+
+void SelfService::watch(const HttpRequest& request, const User& user, PasswordMechanisms offered) const {
+  request.login->depend_on([this, user, peer = request.peer, is_client = request.is_peer_the_client,
+                            state = TenantPasswords::state_of(*user.tenant, offered, user.name)] {
+    const TenantDoor door = TenantDoor::find(sources_, user.tenant->name());
+    return door.tenant && door.tenant->is_active() && door.refusal_of(peer, is_client).empty() &&
+           TenantPasswords::state_of(*door.tenant, door.mechanisms, user.name) == state;
+  });
+}
+
+void SelfService::log_refusal(const User& user, const std::string& peer, std::string_view why) {
+  const std::lock_guard lock(log_mutex_);
+  if (refusals_limiter_.admits(sources_.services.clock.now())) {
+    log_info("Rejected a tenant's user on the admin listener", field("tenant", user.tenant->name()),
+             field("client", peer), field("why", why), field("not_logged_before", refusals_limiter_.left_out()));
+  }
 }
 
 HttpResponse SelfService::respond(const User& user, const HttpRequest& request) {
@@ -83,6 +79,8 @@ HttpResponse SelfService::respond(const User& user, const HttpRequest& request) 
   if (!turn) return too_many_requests("Too many requests for this cluster are in progress.");
   const auth::Principal principal{"User", user.name};
   const bool is_scrape = request.path.size() == 1 && request.path.front() == "metrics";
+  if (is_scrape && has_all_connections(tenant))
+    return too_many_requests("This cluster has reached its limit of connections.");
   HttpResponse response = is_scrape ? scrape_(request, tenant, {principal, request.peer}) : call_api(user, request);
   response.held = std::move(turn);  // A client that does not read holds the memory of the response.
   return response;
@@ -103,7 +101,7 @@ HttpResponse SelfService::call_api(const User& user, const HttpRequest& request)
   return response;
 }
 
-// Leaves the bootstrap servers empty in a proxy, and in a broker without a listener for the tenant.
+// Leaves the bootstrap servers empty in a proxy.
 void SelfService::connect_console(const User& user, const std::string& peer, ConsoleSettings& settings) {
   const MetadataImagePtr image = collector_.image();
   if (!image || !sources_.broker_security) return;
@@ -126,8 +124,9 @@ void SelfService::connect_console(const User& user, const std::string& peer, Con
     settings.bootstrap_servers = address;
   }
   const DelegationValues values{user.name, peer, user.listener, tenant.cluster_id()};
-  detour->introduce = [&tenant, values](BrokerClient& broker) {
-    return delegate_to_tenant(broker, tenant.name(), values);
+  const auto password = PasswordProof::current(tenant.access()->scram, user.name);
+  detour->introduce = [&tenant, values, id = password ? password->id : ""](BrokerClient& broker) {
+    return delegate_to_tenant(broker, tenant.name(), values, id);
   };
   detour->on_failure = [this](std::string_view why) { log_connection_failure(why); };
   detour->deadline = std::chrono::steady_clock::now() + kTenantApiTimeMax;

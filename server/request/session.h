@@ -18,6 +18,7 @@ struct AccessToken;
 
 namespace muir::server {
 
+struct ClientProof;
 class ClientThrottle;
 class FetchCancellation;
 struct FetchVerdicts;
@@ -30,6 +31,7 @@ class TenantSession;
 // to another shard between two requests.
 struct Session {
   std::uint64_t connection_id = 0;
+  Instant opened_at{};
   std::string listener_name;
   SecurityProtocol security_protocol = SecurityProtocol::PLAINTEXT;
   bool is_controller_listener = false;
@@ -41,6 +43,7 @@ struct Session {
   std::string client_host;
   std::uint16_t client_port = 0;
   std::shared_ptr<const auth::AccessToken> access_token;  // Null unless one of Strimzi's OAuth handlers accepted it.
+  std::shared_ptr<ClientProof> proof;  // Null unless the client has used a stored password, a token or a certificate.
   auth::Principal principal;
   auth::RecentlyAllowed recently_allowed;         // The recent permissions of this principal.
   std::shared_ptr<FetchVerdicts> fetch_verdicts;  // Null unless a remote authorizer decides about its fetches.

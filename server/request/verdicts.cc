@@ -3,6 +3,7 @@
 #include <array>
 #include <vector>
 
+#include "server/config/connection_resource.h"
 #include "server/config/tenant_resource.h"
 #include "server/metadata/metadata_image.h"
 #include "server/request/large_request.h"
@@ -131,6 +132,7 @@ class NamedChecks final : public wire::EntityVisitor {
     add(further_.configs, auth::kCluster);
     if (further_.configs != Operation::ALTER_CONFIGS) return;
     if (type == ConfigResourceType::BROKER_LOGGER && is_on_controller_) add(Operation::CLUSTER_ACTION, auth::kCluster);
+    if (number == kConnectionResourceType) add(Operation::ALTER, auth::kCluster);
     if (number != kTenantResourceType) return;
     for (const Operation operation : {Operation::DESCRIBE, Operation::ALTER, Operation::CLUSTER_ACTION})
       add(operation, auth::kCluster);

@@ -10,6 +10,7 @@
 
 #include "auth/tls/tls_filter.h"
 #include "server/runtime/cpu_account.h"
+#include "server/transport/client_certificates.h"
 #include "server/transport/errc.h"
 #include "server/transport/kernel_tls.h"
 
@@ -69,6 +70,7 @@ class TlsTransport final : public Transport {
   int fd() const override { return socket_->fd(); }
   std::string failure() const override { return filter_.reason(); }
   std::string server_name() const override { return filter_.server_name(); }
+  auth::TlsFilter& filter() { return filter_; }
 
  private:
   Task<Result<>> shake_hands_or_reject();
@@ -310,6 +312,15 @@ void TlsTransport::close() {
 std::unique_ptr<Transport> tls_transport(Shard& shard, int connected_fd,
                                          std::shared_ptr<const auth::TlsContext> context, TlsWorkbench& bench) {
   return std::make_unique<TlsTransport>(plain_transport(shard, connected_fd), bench, std::move(context));
+}
+
+void reject_revoked(Transport& transport, std::shared_ptr<const auth::Revocations> revocations) {
+  if (auto* const tls = dynamic_cast<TlsTransport*>(&transport)) tls->filter().use_revocations(std::move(revocations));
+}
+
+std::string client_certificate_ids(Transport& transport) {
+  auto* const tls = dynamic_cast<TlsTransport*>(&transport);
+  return tls != nullptr ? tls->filter().peer_certificate_ids() : std::string();
 }
 
 std::unique_ptr<Transport> tls_client_transport(std::unique_ptr<Transport> socket,

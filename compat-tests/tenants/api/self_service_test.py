@@ -24,7 +24,7 @@ OTHER_ADDRESS = "127.0.0.2"
 
 
 def add_tenant(operator: DescribedClient, name: str, settings: dict[str, Any] | None = None) -> DescribedClient:
-    operator.must("PUT", f"tenants/{name}", {"settings": {"super.users": "User:admin", **(settings or {})}})
+    operator.must("PUT", f"tenants/{name}", {"settings": {"super.users": "User:admin", "server.names": f"{name}.test", **(settings or {})}})
     operator.must("PUT", f"tenants/{name}/users/admin", {"password": name})
     return DescribedClient(operator.address, f"admin@{name}", name)
 
@@ -40,7 +40,7 @@ def changes(name: str) -> dict[tuple[str, str], Any]:
 def call_every_route(client: DescribedClient, name: str) -> dict[tuple[str, str], tuple[int, Any]]:
     bodies = {**changes(name), ("DELETE", "acls"): {"resource_name": name}, ("PATCH", "tenants/*"): {"state": "suspended"},
               ("PATCH", "brokers/*/configs"): {"configs": {"log.retention.ms": "777777777"}},
-              ("DELETE", "topics/*/records"): {"before": "end"}}
+              ("DELETE", "connections"): {"user": name}, ("DELETE", "topics/*/records"): {"before": "end"}}
     results = {}
     for method, path in sorted({**bodies, **OPERATIONS}, key=lambda route: route[0] == "DELETE"):
         query = {"principal": "User:a", "operation": "Read", "resource": f"topic:{name}"} if path == "acls/explain" else {}
@@ -66,10 +66,12 @@ class OneBroker(unittest.TestCase):
         cls.node = ConsoleNode({**SELF_SERVICE, **AUTHORIZER, "max.connections.per.ip": "50", "broker.rack": "private"}, has_tenants=True)
         cls.addClassCleanup(cls.node.close)
         cls.node.broker.settings["muir.tenants.audit.dir"] = str(cls.node.directory / "audit")
+        assert cls.node.host
+        cls.node.host.add_listener_for_names()
         cls.node.require_login()
         cls.node.start()
         cls.operator = DescribedClient(cls.node.address, *OPERATOR)
-        cls.acme = add_tenant(cls.operator, "acme", {"server.names": "acme.test", "advertised.host": "acme-{node}.test"})
+        cls.acme = add_tenant(cls.operator, "acme", {"advertised.host": "acme-{node}.test"})
         cls.zenith = add_tenant(cls.operator, "zenith", {"listeners": "ONE"})
 
     def login(self, user: str, password: str, source: str = "127.0.0.1") -> DescribedClient:
@@ -85,7 +87,7 @@ class OneBroker(unittest.TestCase):
                    self.node.broker.address, *(other.get("cluster")["cluster_id"] for other in (self.operator, self.zenith))]
         results = call_every_route(self.acme, "own")
         self.assertEqual({route for route, (status, _) in results.items() if status != 200},
-                         {route for route in OPERATIONS if route[1].startswith(("tenants", "links"))}
+                         {route for route in OPERATIONS if route[1].startswith(("tenants", "links", "usage"))}
                          | {("PATCH", "brokers/*/configs"), ("GET", "cluster/traffic")})
         self.acme.must("POST", "topics", {"name": "measured"})
         self.acme.must("POST", "topics/measured/messages", {"value": "v"})
@@ -94,7 +96,7 @@ class OneBroker(unittest.TestCase):
         self.assertEqual([secret for secret in secrets if secret in shown], [])
         broker, = self.acme.get("cluster")["brokers"]
         self.assertEqual(broker["host"], "acme-1.test")
-        self.assertIn(f"127.0.0.1:{broker['port']}", [self.node.host.addresses[shared] for shared in ("TWO", "LOGIN")])
+        self.assertEqual(f"127.0.0.1:{broker['port']}", self.node.host.addresses["NAMED"])
         for name in ("private", "zenith__private", "__muir_tenants"):
             for path in ("topics/*", "topics/*/messages", "topics/*/configs", "groups/*"):
                 self.assertEqual(self.acme.call("GET", path.replace("*", name))[0], 404, (name, path))
@@ -153,7 +155,7 @@ class OneBroker(unittest.TestCase):
 
     def test_acls_limits_and_networks_apply_to_the_http_client(self) -> None:
         admin = add_tenant(self.operator, "strict", {"max.topics": 2})
-        for name in ("open", "closed"):
+        for name in ("open", "withheld"):
             admin.must("POST", "topics", {"name": name})
         self.assertEqual(admin.call("POST", "topics", {"name": "third"})[1]["code"], "POLICY_VIOLATION")
         admin.must("POST", "topics/open/messages", {"value": "x" * 900_000})
@@ -168,7 +170,7 @@ class OneBroker(unittest.TestCase):
         self.assertEqual([route for route, (status, _) in results.items() if status == 200 and route[0] != "GET"],
                          [("POST", "topics/*/search")])
         self.assertEqual(len(results["GET", "topics/*/messages"][1]["messages"]), 1)
-        self.assertNotIn("closed", json.dumps(list(results.values())))
+        self.assertNotIn("withheld", json.dumps(list(results.values())))
         self.operator.must("PATCH", "tenants/strict", {"settings": {"max.connections": 0}})
         self.assertIn("limit of connections", guest.call("GET", "topics")[1]["error"])
 

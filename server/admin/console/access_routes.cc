@@ -1,6 +1,7 @@
 #include "server/admin/console/api_call.h"
 #include "server/client/admin/acl_explanation.h"
 #include "server/client/admin/acls.h"
+#include "server/client/admin/connections.h"
 #include "server/client/admin/quotas.h"
 #include "server/client/admin/users.h"
 #include "server/client/connection/broker_client.h"
@@ -109,7 +110,29 @@ JsonResult alter_quotas(ApiCall& call) {
   return operations::alter_quotas(call.cluster, entity, changes);
 }
 
+// An empty name would widen the filter.
+operations::ConnectionFilter read_connection_filter(ApiArguments& arguments) {
+  for (const char* const name : {"tenant", "user"})
+    if (arguments.text(name) == "") arguments.reject(name, "must not be empty");
+  return {arguments.text("tenant").value_or(""), arguments.text("user").value_or("")};
+}
+
+JsonResult list_connections(ApiCall& call) {
+  const operations::ConnectionFilter filter = read_connection_filter(call.arguments);
+  const auto limit = call.arguments.integer("limit", 1, kListedConnectionsMax).value_or(kListedConnectionsDefault);
+  if (auto valid = call.arguments.finish(); !valid) return valid.error();
+  return operations::list_connections(call.cluster, filter, static_cast<std::int32_t>(limit));
+}
+
+JsonResult close_connections(ApiCall& call) {
+  const operations::ConnectionFilter filter = read_connection_filter(call.arguments);
+  if (auto valid = call.arguments.finish(); !valid) return valid.error();
+  return operations::close_connections(call.cluster, filter);
+}
+
 constexpr ApiRoute kAccessRoutes[] = {
+    {"GET", "connections", list_connections},
+    {"DELETE", "connections", close_connections},
     {"GET", "users", without_arguments<operations::list_users>},
     {"PUT", "users/*", set_user},
     {"DELETE", "users/*", without_arguments<delete_user>},

@@ -2,6 +2,7 @@
 
 #include "server/cli/commands/access_verbs.h"
 #include "server/cli/commands/config_verbs.h"
+#include "server/cli/commands/connection_verbs.h"
 #include "server/cli/commands/group_verbs.h"
 #include "server/cli/commands/node_verbs.h"
 #include "server/cli/commands/topic_verbs.h"
@@ -26,6 +27,7 @@ AdminCommands::AdminCommands(const Command& program, const Command& config, cons
   add_topic_verbs(*verbs_, add_subject(program, "topic", "Manage topics"));
   add_group_verbs(*verbs_, add_subject(program, "group", "Manage consumer, share and streams groups"));
   add_user_verbs(*verbs_, add_subject(program, "user", "Manage SCRAM users"));
+  add_connection_verbs(*verbs_, add_subject(program, "connection", "List and close the connections of clients"));
   add_quota_verbs(*verbs_, add_subject(program, "quota", "Manage the quotas of clients"));
   add_config_verbs(*verbs_, config, config_options);
   add_acl_verbs(*verbs_, acl);

@@ -14,12 +14,14 @@ namespace {
 
 using wire::ErrorCode;
 
-ClientResult<> send_tenant_changes(BrokerClient& broker, std::string_view name, const TenantClient::Changes& changes) {
+ClientResult<> send_tenant_changes(BrokerClient& broker, std::string_view name, const TenantClient::Changes& changes,
+                                   std::string_view password_id = {}) {
   constexpr std::int8_t kSet = 0, kDelete = 1;
   wire::IncrementalAlterConfigsRequest request;
   auto& resource = request.resources.emplace_back();
   resource.resource_type = kTenantResourceType;
   resource.resource_name = name;
+  if (!password_id.empty()) resource.unknown_tagged_fields.add(kDelegatedPasswordTag, as_bytes(password_id));
   for (const auto& [key, value] : changes)
     resource.configs.push_back({.name = key, .config_operation = value ? kSet : kDelete, .value = value});
   const auto response = broker.call<wire::IncrementalAlterConfigsResponse>(request);
@@ -70,11 +72,12 @@ ClientResult<> TenantClient::alter(std::string_view name, const Changes& changes
   return send_tenant_changes(broker_, name, changes);
 }
 
-ClientResult<> delegate_to_tenant(BrokerClient& broker, std::string_view tenant, const DelegationValues& values) {
+ClientResult<> delegate_to_tenant(BrokerClient& broker, std::string_view tenant, const DelegationValues& values,
+                                  std::string_view password_id) {
   TenantClient::Changes keys;
   keys.reserve(values.size());
   for (std::size_t i = 0; i < values.size(); ++i) keys.emplace_back(kDelegationKeys[i], values[i]);
-  if (auto sent = send_tenant_changes(broker, tenant, keys); !sent) return sent;
+  if (auto sent = send_tenant_changes(broker, tenant, keys, password_id); !sent) return sent;
   // The broker admits the user with the next request, and accepts large requests only after it.
   const auto versions = broker.call<wire::ApiVersionsResponse>(wire::ApiVersionsRequest(), 0);
   if (!versions) return versions.error();

@@ -38,6 +38,7 @@ class TenantClient {
 
 // Turns a broker's own connection into one of a tenant's user.  After a failure the connection must not be used.
 using DelegationValues = std::array<std::string, kDelegationKeys.size()>;
-ClientResult<> delegate_to_tenant(BrokerClient& broker, std::string_view tenant, const DelegationValues& values);
+ClientResult<> delegate_to_tenant(BrokerClient& broker, std::string_view tenant, const DelegationValues& values,
+                                  std::string_view password_id);
 
 }  // namespace muir::server

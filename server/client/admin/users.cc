@@ -1,5 +1,7 @@
 #include "server/client/admin/users.h"
 
+#include <deque>
+
 #include <fmt/format.h>
 
 #include "auth/sasl/scram_credential.h"
@@ -25,15 +27,34 @@ OperationResult<std::vector<auth::ScramMechanism>> mechanisms_of(const ScramUser
       fmt::format("The mechanism must be SCRAM-SHA-256 or SCRAM-SHA-512, not '{}'.", user.mechanism));
 }
 
-// Kafka refuses a request that names a user twice, so that each has one change.
-OperationResult<> alter(ClusterConnection& cluster, const wire::AlterUserScramCredentialsRequest& request,
-                        const std::string& name) {
-  const auto response = cluster.call<wire::AlterUserScramCredentialsResponse>(kAnyBroker, request);
-  if (!response) return response.error();
-  if (response->results.size() != 1) return refused(ErrorCode::UNKNOWN_SERVER_ERROR, "user " + name);
-  const auto& result = response->results[0];
-  if (result.error_code != ErrorCode::NONE) return refused(result.error_code, "user " + name, result.error_message);
-  return {};
+using UserRequest = wire::AlterUserScramCredentialsRequest;
+
+// Makes the changes that `request` has in `list`, and returns the mechanisms of those that had an effect.  Kafka
+// refuses a request that names a user twice, so each has one change.  A broker makes both changes of a tenant's user in
+// one step, unless it is of an earlier release.
+template <class List>
+OperationResult<json::array> alter(ClusterConnection& cluster, const UserRequest& request, List UserRequest::* list,
+                                   bool in_one_step) {
+  const List& changes = request.*list;
+  const std::string subject = fmt::format("user {}", changes.front().name);
+  json::array changed;
+  for (std::size_t next = 0; next < changes.size();) {
+    UserRequest step;
+    step.*list = in_one_step ? changes : List{changes[next]};
+    const auto response = cluster.call<wire::AlterUserScramCredentialsResponse>(kAnyBroker, step);
+    if (!response) return response.error();
+    if (response->results.size() != (step.*list).size()) {
+      if (in_one_step) return alter(cluster, request, list, false);
+      return refused(ErrorCode::UNKNOWN_SERVER_ERROR, subject);
+    }
+    for (const auto& result : response->results) {
+      const auto mechanism = *auth::scram_mechanism(changes[next++].mechanism);
+      if (result.error_code == ErrorCode::RESOURCE_NOT_FOUND && !request.deletions.empty()) continue;
+      if (result.error_code != ErrorCode::NONE) return refused(result.error_code, subject, result.error_message);
+      changed.push_back(json_text(auth::to_text(mechanism)));
+    }
+  }
+  return changed;
 }
 
 }  // namespace
@@ -68,34 +89,31 @@ JsonResult set_user(ClusterConnection& cluster, const ScramUser& user, std::stri
     return invalid_argument(fmt::format("The iterations must be from {} to {}, not {}.", auth::kScramIterationsMin,
                                         auth::kScramIterationsMax, iterations));
   }
-  json::array changed;
+  UserRequest request;
+  std::deque<OwnedBytes> secrets;
   for (const auth::ScramMechanism mechanism : *mechanisms) {
-    const OwnedBytes salt = auth::random_bytes(kSaltBytes);
-    OwnedBytes salted = auth::pbkdf2(auth::digest_of(mechanism), password, salt, iterations);
-    wire::AlterUserScramCredentialsRequest request;
+    const OwnedBytes& salt = secrets.emplace_back(auth::random_bytes(kSaltBytes));
+    const OwnedBytes& salted =
+        secrets.emplace_back(auth::pbkdf2(auth::digest_of(mechanism), password, salt, iterations));
     request.upsertions.push_back({user.name, static_cast<std::int8_t>(mechanism), iterations, salt, salted});
-    const auto altered = alter(cluster, request, user.name);
-    auth::wipe(salted);
-    if (!altered) return altered.error();
-    changed.push_back(json_text(auth::to_text(mechanism)));
   }
-  return json::object{{"name", json_text(user.name)}, {"mechanisms", std::move(changed)}, {"iterations", iterations}};
+  auto changed = alter(cluster, request, &UserRequest::upsertions, cluster.is_about_tenant());
+  for (OwnedBytes& secret : secrets) auth::wipe(secret);
+  if (!changed) return changed.error();
+  return json::object{{"name", json_text(user.name)}, {"mechanisms", std::move(*changed)}, {"iterations", iterations}};
 }
 
 JsonResult delete_user(ClusterConnection& cluster, const ScramUser& user) {
   const auto mechanisms = mechanisms_of(user);
   if (!mechanisms) return mechanisms.error();
-  json::array deleted;
-  for (const auth::ScramMechanism mechanism : *mechanisms) {
-    wire::AlterUserScramCredentialsRequest request;
+  UserRequest request;
+  for (const auth::ScramMechanism mechanism : *mechanisms)
     request.deletions.push_back({user.name, static_cast<std::int8_t>(mechanism)});
-    const auto altered = alter(cluster, request, user.name);
-    if (!altered && altered.error().code != ErrorCode::RESOURCE_NOT_FOUND) return altered.error();
-    if (altered) deleted.push_back(json_text(auth::to_text(mechanism)));
-  }
-  if (deleted.empty())
+  auto deleted = alter(cluster, request, &UserRequest::deletions, cluster.is_about_tenant());
+  if (!deleted) return deleted.error();
+  if (deleted->empty())
     return refused(ErrorCode::RESOURCE_NOT_FOUND, "", fmt::format("The user {} has no such credential.", user.name));
-  return json::object{{"name", json_text(user.name)}, {"mechanisms", std::move(deleted)}};
+  return json::object{{"name", json_text(user.name)}, {"mechanisms", std::move(*deleted)}};
 }
 
 }  // namespace muir::server::operations

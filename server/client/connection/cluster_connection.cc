@@ -127,6 +127,8 @@ void ClusterConnection::report_progress(std::string_view text) const {
 
 std::chrono::milliseconds ClusterConnection::timeout() const { return state_->settings.timeout; }
 
+bool ClusterConnection::is_about_tenant() const { return state_->settings.tenant.has_value(); }
+
 std::int32_t ClusterConnection::broker_timeout_ms() const {
   return static_cast<std::int32_t>(
       std::min<std::int64_t>(timeout().count() * 9 / 10, std::numeric_limits<std::int32_t>::max()));

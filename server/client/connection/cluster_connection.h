@@ -90,6 +90,7 @@ class ClusterConnection {
 
   void report_progress(std::string_view text) const;
   std::chrono::milliseconds timeout() const;
+  bool is_about_tenant() const;  // Settings::tenant is set.
 
   // The timeout for a request's own field.  It is shorter than timeout(), so that the broker's error arrives in time.
   std::int32_t broker_timeout_ms() const;

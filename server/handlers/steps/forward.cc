@@ -8,6 +8,7 @@
 #include "server/errors/quorum_errc.h"
 #include "server/kraft/channel/node_services.h"
 #include "server/request/authorizers/forwarded_token.h"
+#include "server/request/client_proof.h"
 #include "server/request/enveloped_session.h"
 #include "server/request/verdicts.h"
 #include "server/runtime/listener_shard.h"
@@ -38,7 +39,12 @@ Task<Result<ControllerReply>> decide_for_tenant(RequestContext& ctx, ControllerM
     co_return co_await services.get<NodeServices>().controller.send(messages, surroundings);
   TenantStore& store = services.get<TenantStore>();
   const std::string tenant = ctx.session().tenant->name();
-  const auto change = [&] { return store.change_access(tenant, messages.here, surroundings); };
+  const Session& session = ctx.session();
+  std::optional<PasswordProof> author;
+  if (session.proof != nullptr && has_users_of_tenant(session)) author = session.proof->password;
+  const auto change = [&] {
+    return store.change_access(tenant, messages.here, surroundings, author ? &*author : nullptr);
+  };
   auto texts = co_await call(*services.shards.front(), change);
   if (!texts) co_return texts.error();
   co_return ControllerReply{std::make_shared<const KeptTexts>(std::move(*texts)), std::nullopt};

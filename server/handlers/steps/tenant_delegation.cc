@@ -3,6 +3,8 @@
 #include <memory>
 #include <utility>
 
+#include "server/metadata/metadata_image.h"
+#include "server/request/client_proof.h"
 #include "server/request/services.h"
 #include "server/tenancy/tenant/tenant_cache.h"
 #include "server/tenancy/tenant/tenant_session.h"
@@ -21,6 +23,9 @@ ApiError delegate_connection(RequestContext& ctx, const TenantDelegation& to) {
     tenancy->tenant = tenants.current()->find(to.tenant);
   if (!tenancy->tenant || tenancy->tenant->cluster_id() != to.cluster_id)
     return {ErrorCode::RESOURCE_NOT_FOUND, "The broker does not serve this cluster."};
+  auto password = PasswordProof::current(tenancy->tenant->access()->scram, std::string(to.user));
+  if (!password || (!to.password_id.empty() && to.password_id != password->id))
+    return {ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "The password of the user has changed."};
   if (!tenancy->count_connection(*tenancy->tenant, false))
     return {ErrorCode::POLICY_VIOLATION, "This cluster has reached its limit of connections."};
 
@@ -29,6 +34,8 @@ ApiError delegate_connection(RequestContext& ctx, const TenantDelegation& to) {
   session.tenancy = std::move(tenancy);  // The next request sets `session.tenant`, so this response is not translated.
   session.become({"User", std::string(to.user)});
   session.sasl = nullptr;
+  session.proof = nullptr;
+  ClientProof::of(session).password = std::move(password);
   ctx.keep_alive(std::exchange(session.throttle, nullptr));
   return {};
 }

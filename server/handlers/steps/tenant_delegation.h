@@ -11,9 +11,10 @@ namespace muir::server {
 struct TenantDelegation {
   std::string_view tenant;
   std::string_view user;
-  std::string_view host;        // The address of the HTTP client.
-  std::string_view listener;    // The listener for tenants whose addresses the user sees.
-  std::string_view cluster_id;  // Differs from that of an earlier or later tenant of the same name.
+  std::string_view host;         // The address of the HTTP client.
+  std::string_view listener;     // The listener for tenants whose addresses the user sees.
+  std::string_view cluster_id;   // Differs from that of an earlier or later tenant of the same name.
+  std::string_view password_id;  // Empty if the broker of the console is of an earlier release.
 };
 
 // Serves all further requests of the connection as if that user had logged in from that host.  This cannot be undone.

@@ -2,6 +2,7 @@
 #include <numeric>
 #include <set>
 
+#include "server/config/connection_resource.h"
 #include "server/config/tenant_resource.h"
 #include "server/metadata/config_resource.h"
 #include "server/metadata/links/link_call.h"
@@ -89,6 +90,8 @@ class ConfigsCheck final : public ApiCheck {
     }
     const bool describes_broker = rule_.api == ApiKey::DESCRIBE_CONFIGS && type == ConfigResourceType::BROKER;
     if (tenant() != nullptr && !describes_broker) return denial(ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+    // The proxy serves these calls itself.  Among other resources, one must not reach a broker as the proxy's own.
+    if (element.number("resource_type") == kConnectionResourceType) return denial(ErrorCode::INVALID_REQUEST);
     if (rule_.api != ApiKey::DESCRIBE_CONFIGS && element.number("resource_type") == kLinkResourceType) {
       if (is_internal_link_call(element)) return denial(ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
       return check(auth::Operation::ALTER, auth::kCluster);

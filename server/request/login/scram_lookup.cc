@@ -8,6 +8,7 @@
 
 #include "auth/sasl/made_up_credential.h"
 #include "server/metadata/metadata_cache.h"
+#include "server/request/client_proof.h"
 #include "server/request/login/sasl_session.h"
 #include "server/request/login/tenant_logins.h"
 #include "server/request/login/token_requests.h"
@@ -44,40 +45,7 @@ MetadataImagePtr image_with_users(const Services& services, const Session& sessi
   return has_tenant_by_address(session) ? session.tenant->access() : services.metadata.image();
 }
 
-struct PasswordCandidate {
-  bool matches(std::string_view password) const {
-    const auth::ScramCredential& stored = found.credential;
-    const auto derived = auth::scram_credential(mechanism, password, stored.salt, stored.iterations);
-    return auth::equal_in_constant_time(derived.stored_key, stored.stored_key) && found.is_of_user;
-  }
-
-  ScramMechanism mechanism;
-  auth::ScramFound found;
-};
-
-// Returns the user's credential, or a made-up one, for each mechanism that any user of the tenant has.
-std::vector<PasswordCandidate> password_candidates(Services& services, const Session& session, std::string_view user) {
-  std::vector<PasswordCandidate> candidates;
-  const auto& all = session.tenant->access()->scram.all();
-  for (const ScramMechanism mechanism : auth::kScramMechanisms) {
-    const auto number = static_cast<std::int8_t>(mechanism);
-    const auto first = all.lower_bound(ScramKey{number, ""});
-    if (first == all.end() || first->first.mechanism != number) continue;
-    const auth::ScramLookup lookup = scram_lookup(services, session, mechanism);
-    auth::ScramFound found = lookup.user(user);
-    auth::ScramCredential made_up = lookup.made_up(user);
-    if (!found.is_of_user) found.credential = std::move(made_up);
-    const auto* const stored = all.find(ScramKey{number, std::string(user)});
-    if (stored != nullptr && (*stored)->is_superseded) found.is_of_user = false;
-    candidates.push_back({mechanism, std::move(found)});
-  }
-  std::ranges::stable_partition(candidates, [](const auto& one) { return one.found.is_of_user; });
-  return candidates;
-}
-
-}  // namespace
-
-auth::ScramLookup scram_lookup(Services& services, const Session& session, ScramMechanism mechanism) {
+auth::ScramLookup stored_credentials(Services& services, const Session& session, ScramMechanism mechanism) {
   const auto number = static_cast<std::int8_t>(mechanism);
   auth::ScramLookup lookup;
   lookup.user = [&services, &session, number](std::string_view user) {
@@ -100,6 +68,52 @@ auth::ScramLookup scram_lookup(Services& services, const Session& session, Scram
   return lookup;
 }
 
+struct PasswordCandidate {
+  bool matches(std::string_view password) const {
+    const auth::ScramCredential& stored = found.credential;
+    const auto derived = auth::scram_credential(mechanism, password, stored.salt, stored.iterations);
+    return auth::equal_in_constant_time(derived.stored_key, stored.stored_key) && found.is_of_user;
+  }
+
+  ScramMechanism mechanism;
+  auth::ScramFound found;
+};
+
+// Returns the user's credential, or a made-up one, for each mechanism that any user of the tenant has.
+std::vector<PasswordCandidate> password_candidates(Services& services, const Session& session, std::string_view user) {
+  std::vector<PasswordCandidate> candidates;
+  const auto& all = session.tenant->access()->scram.all();
+  for (const ScramMechanism mechanism : auth::kScramMechanisms) {
+    const auto number = static_cast<std::int8_t>(mechanism);
+    const auto first = all.lower_bound(ScramKey{number, ""});
+    if (first == all.end() || first->first.mechanism != number) continue;
+    const auth::ScramLookup lookup = stored_credentials(services, session, mechanism);
+    auth::ScramFound found = lookup.user(user);
+    auth::ScramCredential made_up = lookup.made_up(user);
+    if (!found.is_of_user) found.credential = std::move(made_up);
+    const auto* const stored = all.find(ScramKey{number, std::string(user)});
+    if (stored != nullptr && (*stored)->is_superseded) found.is_of_user = false;
+    candidates.push_back({mechanism, std::move(found)});
+  }
+  std::ranges::stable_partition(candidates, [](const auto& one) { return one.found.is_of_user; });
+  return candidates;
+}
+
+}  // namespace
+
+auth::ScramLookup scram_lookup(Services& services, Session& session, ScramMechanism mechanism) {
+  auth::ScramLookup lookup = stored_credentials(services, session, mechanism);
+  lookup.user = [&session, find = std::move(lookup.user)](std::string_view user) {
+    auth::ScramFound found = find(user);
+    PasswordProof password{std::string(user), password_id(found.credential.stored_key)};  // Also for an unknown user.
+    ClientProof& proof = ClientProof::of(session);
+    const bool is_other_user = session.is_authenticated && user != session.principal.name;
+    if (found.is_of_user && !is_other_user) proof.password = std::move(password);
+    return found;
+  };
+  return lookup;
+}
+
 Task<void> find_token(Services& services, Session& session, ByteView message) {
   const auto mechanism = auth::parse_scram_mechanism(session.sasl->mechanism());
   if (!mechanism || !services.token_credentials.are_enabled()) co_return;
@@ -111,18 +125,23 @@ Task<void> find_token(Services& services, Session& session, ByteView message) {
   if (token == nullptr) co_return;
   auth::ScramCredential credential = co_await services.token_credentials.find(*mechanism, first->user);
   std::string owner(split_principal((*token)->owner).second);
+  ClientProof& proof = ClientProof::of(session);
+  proof.token_id = first->user;
+  proof.token_expires_at_ms = (*token)->expiration_timestamp;
   session.sasl->set_token(first->user, {std::move(credential), std::move(owner), (*token)->expiration_timestamp});
 }
 
 Task<bool> is_password_of_tenant_user(Services& services, Session& session, const auth::UserPassword& login) {
   const std::vector<PasswordCandidate> candidates = password_candidates(services, session, login.user);
   if (candidates.empty() || login.password.empty()) co_return false;
-  bool is_right = false;
+  auto right = candidates.end();
   const std::function<void()> derive = [&] {
-    is_right = std::ranges::any_of(candidates, [&](const auto& one) { return one.matches(login.password); });
+    right = std::ranges::find_if(candidates, [&](const auto& one) { return one.matches(login.password); });
   };
   co_await run_login_step(services, session, *session.tenant, derive);
-  co_return is_right;
+  if (right == candidates.end()) co_return false;
+  ClientProof::of(session).password = PasswordProof{login.user, password_id(right->found.credential.stored_key), true};
+  co_return true;
 }
 
 }  // namespace muir::server

@@ -12,8 +12,8 @@ struct Services;
 
 // Lookups for SCRAM authentication: users, delegation tokens, and made-up credentials for unknown names.
 
-// Returns the lookups.  `services` and `session` outlive them.
-auth::ScramLookup scram_lookup(Services& services, const Session& session, auth::ScramMechanism mechanism);
+// Returns the lookups, which note the user's credential in the ClientProof.  `services` and `session` outlive them.
+auth::ScramLookup scram_lookup(Services& services, Session& session, auth::ScramMechanism mechanism);
 
 // If `message` is a first message that names a delegation token, computes the token's credential and stores it in the
 // session.  The computation takes time, and the exchange itself cannot wait for it.

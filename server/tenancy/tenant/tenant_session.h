@@ -57,6 +57,7 @@ class TenantSession {
   std::uint64_t version = 0;             // The version of the TenantSet in which it was last looked up.
   bool is_by_address = false;            // The listener or the SNI name has chosen it before the login.
   bool is_own_user = false;              // A SCRAM credential, a CA or the issuer of the tenant has proved the user.
+  bool was_active = false;               // The tenant has admitted the client while it was not suspended.
 
   // What has verified the client, as authorities_id_of() and issuer_id_of() return it.  Empty: the listener's settings.
   std::string authorities_id;

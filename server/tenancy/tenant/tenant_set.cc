@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "server/metadata/metadata_image.h"
+
 namespace muir::server {
 namespace {
 
@@ -43,6 +45,12 @@ bool have_same_keys(const TenantSettings& a, const TenantSettings& b) {
          a.principals == b.principals;
 }
 
+bool have_same_logins(const Tenant& a, const Tenant& b) {
+  return a.cluster_id() == b.cluster_id() && a.settings().state == b.settings().state &&
+         a.settings().security == b.settings().security && have_same_keys(a.settings(), b.settings()) &&
+         (a.access() == b.access() || a.access()->scram.all() == b.access()->scram.all());
+}
+
 }  // namespace
 
 void TenantSet::Index::set(const std::string& key, const std::string& tenant, bool is_present) {
@@ -75,12 +83,21 @@ void TenantSet::apply(const Tenants& changed) {
       if (before) set_keys(before->settings(), false);
       if (tenant) set_keys(tenant->settings(), true);
     }
+    const bool has_other_logins = !before || !tenant || !have_same_logins(*before, *tenant);
+    if (has_other_logins) logins_version_ = version_;
     if (tenant) {
       tenants_.set(name, tenant);
+      if (has_other_logins) logins_versions_.set(name, version_);
     } else {
       tenants_.erase(name);
+      logins_versions_.erase(name);
     }
   }
+}
+
+std::uint64_t TenantSet::logins_version(std::string_view name) const {
+  const std::uint64_t* const found = logins_versions_.find(name);
+  return found != nullptr ? *found : logins_version_;
 }
 
 void TenantSet::set_keys(const TenantSettings& settings, bool are_present) {

@@ -33,6 +33,10 @@ class TenantSet {
   // Returns a number above 0 that no other set of this process has.
   std::uint64_t version() const { return version_; }
 
+  // Returns the last version in which a change may have taken access from a client: of any tenant, or of this one.
+  std::uint64_t logins_version() const { return logins_version_; }
+  std::uint64_t logins_version(std::string_view name) const;
+
   const BucketMap<std::string, TenantPtr>& all() const { return tenants_; }
 
   // These return null if there is no such tenant.  `stored` is a topic, group or transactional id with its prefix.
@@ -66,7 +70,9 @@ class TenantSet {
   TenantPtr only_one(const std::vector<std::string_view>& names) const;
 
   std::uint64_t version_ = 0;
+  std::uint64_t logins_version_ = 0;
   BucketMap<std::string, TenantPtr> tenants_;
+  BucketMap<std::string, std::uint64_t> logins_versions_;
   Index by_listener_;
   Index by_host_;     // Server names, and advertised hosts with `{node}` in them.
   Index by_pattern_;  // The patterns that would match these.

@@ -35,6 +35,20 @@ TEST_F(TenantSetTest, TheListenerTakesPrecedenceOverTheServerName) {
   EXPECT_FALSE(set_.by_address("SHARED", "b.test").is_by_listener);
 }
 
+TEST_F(TenantSetTest, OnlyAChangeOfLoginsMakesShardsLookAtConnections) {
+  const auto with_a = [this](const auto& change) {
+    const auto a = set_.find("a");
+    Tenant::Parts parts{a->settings(), a->access(), std::make_shared<NodeNumbers>(), a->usage()};
+    change(parts.settings);
+    return set_.with({{"a", std::make_shared<const Tenant>(std::move(parts))}});
+  };
+  EXPECT_EQ(with_a([](TenantSettings& a) { a.limits.topics = 5; }).logins_version(), set_.logins_version());
+  const TenantSet changed = with_a([](TenantSettings& a) { a.principals.clear(); });
+  EXPECT_GT(changed.logins_version("a"), set_.logins_version());
+  EXPECT_EQ(changed.logins_version("b"), set_.logins_version());
+  EXPECT_GT(set_.with({{"a", nullptr}}).logins_version("a"), set_.logins_version());
+}
+
 TEST_F(TenantSetTest, OnlyExactServerNamesAndThoseOfNodesMatch) {
   EXPECT_EQ(by_address("SHARED", "k8s-12.b.test"), "b");
   for (const char* name : {"", "x.b.test", "b.test.x", "k8s-.b.test", "k9s-1.b.test", "k8s-1x.b.test", "all.test"})

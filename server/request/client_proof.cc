@@ -1,0 +1,33 @@
+#include "server/request/client_proof.h"
+
+#include "server/metadata/metadata_image.h"
+#include "server/request/services.h"
+#include "server/tenancy/tenant/tenant_session.h"
+
+namespace muir::server {
+
+bool has_users_of_tenant(const Session& session) {
+  return session.tenancy != nullptr && (session.tenancy->is_by_address || session.tenancy->delegated_from);
+}
+
+// A node without its controller could not learn that a mistake has been corrected.
+bool ends_with_credentials(const Session& session, bool closes_on_removal) {
+  return session.tenancy != nullptr || (closes_on_removal && !session.is_controller_listener);
+}
+
+bool closes_on_removal(const Services& services) {
+  return services.config.value("muir.connections.close.on.removal") == "true";
+}
+
+std::string_view removed_from_cluster(const MetadataImage& cluster, const Session& session) {
+  if (session.proof == nullptr || has_users_of_tenant(session)) return {};
+  const ClientProof& proof = *session.proof;
+  if (proof.password && !proof.password->holds_in(cluster.scram)) return kPasswordRemoved;
+  if (proof.token_id.empty()) return {};
+  // A client whose token expires earlier than it was told has to log in again, and then gets the shorter session.
+  const auto* const token = cluster.delegation_tokens.all().find(proof.token_id);
+  const bool is_valid = token != nullptr && (*token)->expiration_timestamp >= proof.token_expires_at_ms;
+  return is_valid ? std::string_view() : "the delegation token was expired";
+}
+
+}  // namespace muir::server
