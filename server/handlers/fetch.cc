@@ -8,6 +8,7 @@
 #include "server/handlers/steps/topic_lookup.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/replica/fetching/fetcher.h"
+#include "server/request/request_audit.h"
 #include "server/request/request_measures.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
@@ -50,6 +51,14 @@ std::shared_ptr<const std::vector<NodeId>> brokers_near(RequestContext& ctx, std
 
 bool is_for_repair(const Request& request) {
   return request.replica_state.replica_id == kDebuggingConsumer && request.unknown_tagged_fields.find(kRepairFetchTag);
+}
+
+// Brokers copy and repair replicas through the inter-broker listener, with CLUSTER_ACTION.
+bool is_read_by_staff(RequestContext& ctx, const Request& request) {
+  if (!is_staff(ctx)) return false;
+  if (ctx.session().listener_name != ctx.services().config.inter_broker_listener_name) return true;
+  return replica_of(ctx, request) < 0 &&
+         !(is_for_repair(request) && ctx.may_see(auth::Operation::CLUSTER_ACTION, auth::kCluster));
 }
 
 FetchReader reader_of(RequestContext& ctx, const Request& request) {
@@ -311,8 +320,12 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   response.error_code = to_wire(outcome.error);
   response.session_id = outcome.session_id;
   ResponseTopics topics(ctx, response);
+  const bool is_audited = is_read_by_staff(ctx, request);
+  std::string_view audited;
   for (const FetchedPartition& fetched : outcome.partitions) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
+    if (is_audited && fetched.read.records.size_bytes > 0 && audited != fetched.target.topic.name)
+      audit_staff_read(ctx, audited = fetched.target.topic.name);
     if (ctx.measures != nullptr) count_fetched(ctx, fetched, NodeId{replica_of(ctx, request)});
     topics.add(fetched, [&ctx](const storage::FileSlice& records) { return ctx.add_slice(records); });
   }

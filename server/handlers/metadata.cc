@@ -6,6 +6,7 @@
 #include "server/metadata/listener_view.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/metadata/topic_rules.h"
+#include "server/request/request_audit.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "server/request/verdicts.h"
@@ -222,6 +223,7 @@ Task<Response> handle(RequestContext& ctx, const wire::MetadataRequest& request)
 
   if (!to_create.empty() && !is_abandoned(ctx)) {
     AutoTopicCreation& creation = ctx.services().get<BrokerServices>().topic_creation;
+    for (const StoredTopic& topic : to_create) audit_topic_on_demand(ctx, topic.name, false);
     constexpr std::int16_t kAlwaysStrict = 0;
     const RequestMutations mutations(ctx, kAlwaysStrict);
     co_await call(*ctx.services().shards.front(), [&] { return creation.begin(std::move(to_create), mutations); });

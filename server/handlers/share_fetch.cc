@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "server/handlers/steps/share_request.h"
+#include "server/request/request_audit.h"
 #include "server/request/serve.h"
 #include "server/request/verdicts.h"
 #include "server/runtime/metrics/shard_metrics.h"
@@ -96,6 +97,8 @@ Task<void> fetch_records(RequestContext& ctx, const ShareFetchQuery& query, Sess
 void add_records(RequestContext& ctx, const ShareFetchItem& item, Response::PartitionData& partition) {
   if (item.acquired.empty()) return;
   partition.records = wire::Records::external(item.records.size_bytes, ctx.add_slice(item.records));
+  if (const TopicImage* const topic = is_staff(ctx) ? ctx.find_topic(item.key.topic_id) : nullptr)
+    audit_staff_read(ctx, topic->name.name);
   count_event(item.key.topic_id, TopicEvent::bytes_out, item.records.size_bytes);
   for (const auto& [offsets, delivery_count] : item.acquired)
     partition.acquired_records.push_back({offsets.first.value, offsets.end.value - 1, delivery_count});

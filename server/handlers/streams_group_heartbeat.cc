@@ -13,6 +13,7 @@
 #include "server/handlers/steps/streams_heartbeat.h"
 #include "server/metadata/internal_topics.h"
 #include "server/metadata/topic_rules.h"
+#include "server/request/request_audit.h"
 #include "server/request/serve.h"
 #include "server/request/verdicts.h"
 
@@ -120,6 +121,8 @@ Task<void> create_missing_topics(RequestContext& ctx, std::string_view group_id,
   creating.throttle = ctx.throttle;
   const wire::CreateTopicsRequest request = creation_of(configured, ctx.services().config.request_timeout_ms);
   const wire::CreateTopicsResponse response = co_await create_topics(creating, request);
+  for (const auto& topic : response.topics)
+    if (topic.error_code == wire::ErrorCode::NONE) audit_topic_on_demand(ctx, topic.name, true);
   const std::string errors = errors_of(response);
   if (errors.empty()) co_return;
   auto note = [&](GroupMachine& machine, Moment now, Effects&) {

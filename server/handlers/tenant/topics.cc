@@ -7,6 +7,7 @@
 #include "server/handlers/steps/streams_heartbeat.h"
 #include "server/handlers/tenant/ordinary_handler.h"
 #include "server/handlers/tenant/tenant_apis.h"
+#include "server/request/request_audit.h"
 #include "server/request/serve.h"
 #include "server/request/tenant_capacity.h"
 #include "server/runtime/log.h"
@@ -103,6 +104,7 @@ Task<wire::MetadataResponse> metadata(RequestContext& ctx, const wire::MetadataR
   const wire::CreateTopicsResponse created = co_await create_on_demand(ctx, creation);
   std::map<std::string_view, ErrorCode> refused;
   for (const auto& topic : created.topics) {
+    if (topic.error_code == ErrorCode::NONE) audit_topic_on_demand(ctx, topic.name, true);
     if (topic.error_code == ErrorCode::TOPIC_AUTHORIZATION_FAILED || topic.error_code == ErrorCode::POLICY_VIOLATION)
       refused.emplace(topic.name, topic.error_code);
   }

@@ -7,6 +7,7 @@
 #include "server/proxy/access/new_topics.h"
 #include "server/proxy/access/special_checks.h"
 #include "server/proxy/access/upstream_lookup.h"
+#include "server/request/request_audit.h"
 #include "server/request/tenant_capacity.h"
 #include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/create_topics_request.h"
@@ -145,7 +146,10 @@ class MetadataCheck final : public ApiCheck {
   // The broker knows the settings of its internal topics.
   Task<void> let_broker_create(std::vector<Topic*> topics) {
     AnyMessage sent(Request::table()), received(Response::table());
-    for (const Topic* topic : topics) sent.as<Request>()->topics->push_back({.name = topic->name});
+    for (const Topic* topic : topics) {
+      sent.as<Request>()->topics->push_back({.name = topic->name});
+      audit_topic_on_demand(ctx_, *topic->name, false);
+    }
     // After a failure the topics are still missing when the client asks again.
     [[maybe_unused]] const auto called = co_await services_.call(kNoNode, kFirstWithCreationFlag, sent, received);
   }
@@ -164,8 +168,10 @@ class MetadataCheck final : public ApiCheck {
     if (create.topics.empty()) co_return;
     const auto called = co_await create_upstream_topics(services_, controller, sent, received);
     if (!called) co_return;
-    for (const auto& topic : received.as<wire::CreateTopicsResponse>()->topics)
+    for (const auto& topic : received.as<wire::CreateTopicsResponse>()->topics) {
       new_topics_.settle(topic.name, topic.error_code);
+      if (topic.error_code == ErrorCode::NONE) audit_topic_on_demand(ctx_, topic.name, true);
+    }
   }
 
   NewTopics new_topics_;

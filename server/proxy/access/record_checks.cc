@@ -4,6 +4,7 @@
 
 #include "server/proxy/access/api_check.h"
 #include "server/proxy/access/special_checks.h"
+#include "server/request/request_audit.h"
 #include "server/request/transactional_records.h"
 #include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/fetch_request.h"
@@ -66,6 +67,19 @@ class SessionCheck : public ApiCheck {
     }
     co_return true;
   }
+
+  // Logs the topics of which a client of the operator gets records.
+  template <class Response>
+  Task<void> audit_reads(AnyMessage& response) {
+    const PartList topics = part(response).results();
+    co_await resolve_topics(topics);
+    const auto has_records = [](const auto& partition) { return partition.records.size_in_bytes() > 0; };
+    for (std::size_t i = 0; i < topics.size(); ++i) {
+      if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
+      if (std::ranges::none_of(response.as<Response>()->responses[i].partitions, has_records)) continue;
+      if (const auto name = topic_of(topics[i])) audit_staff_read(ctx_, *name);
+    }
+  }
 };
 
 // A client with a denied topic gets no fetch session.  It then names all of its partitions in each request, so each
@@ -91,13 +105,19 @@ class FetchCheck final : public SessionCheck {
     co_return ApiErrorView{};
   }
 
+  // No broker replicates through a proxy, so a client that claims to be one is audited too.
   Task<ApiErrorView> check_response(AnyMessage& response) override {
-    if (is_from_replica()) co_return ApiErrorView{};
+    if (!is_from_replica()) co_await remove_revoked(response);
+    if (is_staff(ctx_)) co_await audit_reads<wire::FetchResponse>(response);
+    co_return ApiErrorView{};
+  }
+
+  Task<void> remove_revoked(AnyMessage& response) {
     const bool may_read = co_await may_read_all(response);
-    if (may_read) co_return ApiErrorView{};
+    if (may_read) co_return;
     if (is_incremental()) {
       response = lost_session();
-      co_return ApiErrorView{};
+      co_return;
     }
     // The permission was revoked while the request waited.
     AnyMessage revoked = new_response();
@@ -106,7 +126,6 @@ class FetchCheck final : public SessionCheck {
     auto& fetched = *response.as<wire::FetchResponse>();
     std::ranges::move(revoked.as<wire::FetchResponse>()->responses, std::back_inserter(fetched.responses));
     fetched.session_id = 0;
-    co_return ApiErrorView{};
   }
 
   // Clients treat null records as a malformed response.
@@ -207,6 +226,7 @@ class ShareFetchCheck final : public SessionCheck {
   // the client from acquiring more.  It then opens a new session, and names all of its partitions.
   Task<ApiErrorView> check_response(AnyMessage& response) override {
     const bool may_read = co_await may_read_all(response);
+    if (may_read && is_staff(ctx_)) co_await audit_reads<Response>(response);
     if (may_read) co_return ApiErrorView{};
     AnyMessage close(wire::ShareAcknowledgeRequest::table()), closed(wire::ShareAcknowledgeResponse::table());
     auto& last = *close.as<wire::ShareAcknowledgeRequest>();

@@ -1,6 +1,7 @@
 #include "server/proxy/access/request_access.h"
 
 #include "server/proxy/access/api_check.h"
+#include "server/request/request_audit.h"
 #include "server/request/services.h"
 
 namespace muir::server {
@@ -21,6 +22,8 @@ RequestAccess::RequestAccess(RequestContext& ctx, AccessServices& services) : ct
 RequestAccess::~RequestAccess() = default;
 
 bool RequestAccess::is_needed(RequestContext& ctx) {
+  const bool is_fetch = ctx.api_key == wire::ApiKey::FETCH || ctx.api_key == wire::ApiKey::SHARE_FETCH;
+  if (is_fetch && is_staff(ctx)) return true;  // The audit log needs the names of its topics.
   return ctx.session().tenant != nullptr || ctx.services().authorizer.is_configured();
 }
 

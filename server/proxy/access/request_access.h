@@ -18,7 +18,7 @@ class RequestAccess {
   RequestAccess(RequestContext& ctx, AccessServices& services);
   ~RequestAccess();
 
-  // Returns whether the client has a tenant, or the proxy has an authorizer.
+  // Returns whether the client has a tenant, the proxy has an authorizer, or the request can read a tenant's records.
   static bool is_needed(RequestContext& ctx);
 
   // Returns whether the API is of use to a client whose requests are checked.  Every request of another API is refused.

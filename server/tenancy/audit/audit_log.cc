@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "server/config/console_client_id.h"
 #include "server/config/key_table.h"
 #include "server/config/key_values.h"
 #include "server/runtime/log.h"
@@ -109,6 +110,52 @@ void AuditLog::denied_in_tenant(const Question& question, const auth::Decision& 
   if (count == kLinesPerSecondMax + 1)
     log_warn("Dropping audit log lines for the rest of this second: too many denials", field("tenant", tenant.name()));
   if (fits_in_file(tenant, count)) files_->append(tenant, "INFO " + line(question, decision));
+}
+
+bool AuditLog::is_within_limit(const AuditActor& actor, const AuditChange& change) {
+  if (change.line_class == AuditChange::Class::made) return true;
+  const bool is_refused = change.line_class == AuditChange::Class::refused;
+  const std::string tenant = actor.tenant == nullptr ? "" : actor.tenant->name();
+  const std::uint32_t count =
+      tenant_counts_.add(tenant, is_refused ? Kind::refused_change : Kind::limited_change, clock_.now());
+  if (count == kLinesPerSecondMax + 1) {
+    log_warn(is_refused ? "Dropping audit log lines for the rest of this second: too many rejected changes"
+                        : "Dropping audit log lines for the rest of this second: too many changes of groups, or with "
+                          "an unknown outcome",
+             tenant.empty() ? LogField{} : field("tenant", tenant));
+  }
+  if (count > kLinesPerSecondMax && files_ && actor.tenant != nullptr) files_->count_dropped(*actor.tenant);
+  return count <= kLinesPerSecondMax;
+}
+
+void AuditLog::changed(const AuditActor& actor, const AuditChange& change) {
+  using enum AuditReader;
+  const bool is_refused = change.line_class == AuditChange::Class::refused;
+  if (!is_within_limit(actor, change)) return;
+  const std::string text = change_line(actor, change, the_operator);
+  const std::string_view cluster_id = change.owner == nullptr ? std::string_view() : change.owner->cluster_id();
+  if (change.is_routine && !is_refused && !recent_.add(fmt::format("{} {}", cluster_id, text), clock_.now())) return;
+  log_info(text);
+  if (!files_) return;
+  if (is_refused) {
+    if (actor.tenant != nullptr) files_->append(*actor.tenant, "INFO " + change_line(actor, change, the_tenant));
+    return;
+  }
+  if (actor.tenant == nullptr) files_->append_change(nullptr, "INFO " + text);
+  if (change.owner != nullptr) files_->append_change(change.owner, "INFO " + change_line(actor, change, the_tenant));
+}
+
+// Each Fetch of such a client comes here, so the line is not built for the comparison.
+void AuditLog::staff_read(const AuditActor& actor, const Tenant& owner, std::string_view topic) {
+  const std::string_view console = ConsoleUser::of_client_id(actor.client_id) ? actor.client_id : "";
+  std::string event = fmt::format("{} {} {} {} {} {}", owner.cluster_id(), topic, actor.host,
+                                  actor.principal.name.size(), actor.principal.name, console);
+  if (!recent_.add(std::move(event), clock_.now())) return;
+  const std::string text = read_line(actor, owner, topic, AuditReader::the_operator);
+  log_info(text);
+  if (!files_) return;
+  files_->append_change(nullptr, "INFO " + text);
+  files_->append_change(&owner, "INFO " + read_line(actor, owner, topic, AuditReader::the_tenant));
 }
 
 bool AuditLog::may_write() {

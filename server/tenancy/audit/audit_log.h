@@ -9,7 +9,9 @@
 #include "auth/acl/authorizer.h"
 #include "server/config/config_error.h"
 #include "server/runtime/logger_level.h"
+#include "server/tenancy/audit/audit_event.h"
 #include "server/tenancy/audit/audit_purpose.h"
+#include "server/tenancy/audit/recent_events.h"
 #include "server/tenancy/audit/tenant_line_counts.h"
 #include "wire/base/clock.h"
 #include "wire/schema/api_key.h"
@@ -22,9 +24,9 @@ class TenantAuditFiles;
 // Logs authorization decisions in the format of Kafka's authorizer log, with the logger `server.audit`: denied access
 // at INFO, allowed access at DEBUG, and decisions that only filter a list at TRACE.  Writes at most kLinesPerSecondMax
 // denials per second for the operator's clients, and as many for each tenant, because an attacker chooses how many
-// there are; another line reports the dropped ones.  With muir.tenants.audit.dir, each tenant also has a file of its
-// own.
-// Used from every thread.  Only the lines of tenants take a lock.
+// there are; another line reports the dropped ones.  Changes and the reads of staff are logged at INFO, and no
+// denial or failed login uses up their limits.  With muir.tenants.audit.dir, each tenant also has files of its own.
+// Used from every thread.  The decisions about the operator's clients take no lock.
 class AuditLog {
  public:
   static constexpr std::uint32_t kLinesPerSecondMax = 100;
@@ -64,7 +66,13 @@ class AuditLog {
   // Writes to the tenant's file only.  The tenant reads it, so `login` must not have more than its client knows.
   void attempted_login(const Tenant& tenant, const Login& login);
 
+  void changed(const AuditActor& actor, const AuditChange& change);
+
+  // Logs that a client of the operator gets records of a tenant, once in a period.  `topic` has no prefix.
+  void staff_read(const AuditActor& actor, const Tenant& owner, std::string_view topic);
+
  private:
+  bool is_within_limit(const AuditActor& actor, const AuditChange& change);
   bool may_write();
   void denied_in_tenant(const Question& question, const auth::Decision& decision);
   bool fits_in_file(const Tenant& tenant, std::uint32_t count_in_second);
@@ -74,6 +82,7 @@ class AuditLog {
   std::atomic<std::int64_t> second_{-1};
   std::atomic<std::uint32_t> in_second_{0};
 
+  RecentEvents recent_;
   TenantLineCounts tenant_counts_;
   std::unique_ptr<TenantAuditFiles> files_;  // Null without muir.tenants.audit.dir.
   bool has_allowed_in_files_ = false;

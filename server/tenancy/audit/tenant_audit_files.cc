@@ -20,8 +20,11 @@ constexpr std::chrono::milliseconds kWriteInterval{100};
 // Only requests that are in progress during a deletion add lines after it.
 constexpr std::size_t kRemovedMax = 100;
 
-// The result is a safe file name: tenant names and cluster ids contain no dots and no slashes.
-std::string file_name(const Tenant& tenant) { return fmt::format("{}.{}.log", tenant.name(), tenant.cluster_id()); }
+constexpr std::string_view kAccessEnding = "log", kChangesEnding = "changes.log";
+constexpr const char* kOperatorStem = "_operator.";  // No name of a tenant has an underscore.
+
+// The result begins a safe file name: tenant names and cluster ids contain no dots and no slashes.
+std::string file_stem(const Tenant& tenant) { return fmt::format("{}.{}.", tenant.name(), tenant.cluster_id()); }
 
 }  // namespace
 
@@ -45,20 +48,31 @@ std::string TenantAuditFiles::with_time(std::string_view line) const {
 }
 
 // Returns null if the tenant has been removed.  The caller holds mutex_.
-TenantAuditFiles::Queued* TenantAuditFiles::queue_of(const Tenant& tenant) {
-  std::string name = file_name(tenant);
+TenantAuditFiles::Queued* TenantAuditFiles::queue_of(const std::string& stem, std::string_view ending) {
+  std::string name = stem + std::string(ending);
   if (const auto found = queued_.find(name); found != queued_.end()) return &found->second;
-  if (std::ranges::find(removed_, name) != removed_.end()) return nullptr;
+  if (std::ranges::find(removed_, stem) != removed_.end()) return nullptr;
   if (queued_.empty()) changed_.notify_one();
   return &queued_[std::move(name)];
 }
 
 void TenantAuditFiles::append(const Tenant& tenant, std::string_view line) {
+  enqueue(file_stem(tenant), kAccessEnding, line);
+}
+
+void TenantAuditFiles::append_change(const Tenant* tenant, std::string_view line) {
+  enqueue(tenant == nullptr ? kOperatorStem : file_stem(*tenant), kChangesEnding, line);
+}
+
+void TenantAuditFiles::enqueue(const std::string& stem, std::string_view ending, std::string_view line) {
   const std::string text = with_time(line);
   const std::lock_guard lock(mutex_);
-  Queued* const queue = queue_of(tenant);
+  Queued* const queue = queue_of(stem, ending);
   if (queue == nullptr) return;
-  const std::size_t bytes_max = queued_bytes_ < kAllQueuedBytesMax ? kQueuedBytesMax : kQueuedBytesMin;
+  // The lines that any client can cause leave half of the memory to the others.
+  const bool is_change = ending == kChangesEnding;
+  const bool has_room = queued_bytes_ < (is_change ? kAllQueuedBytesMax : kAllQueuedBytesMax / 2);
+  const std::size_t bytes_max = !has_room ? kQueuedBytesMin : is_change ? kQueuedChangeBytesMax : kQueuedBytesMax;
   if (queue->lines.size() + text.size() > bytes_max) {
     ++queue->dropped;
     return;
@@ -69,7 +83,7 @@ void TenantAuditFiles::append(const Tenant& tenant, std::string_view line) {
 
 void TenantAuditFiles::count_dropped(const Tenant& tenant) {
   const std::lock_guard lock(mutex_);
-  if (Queued* const queue = queue_of(tenant)) ++queue->dropped;
+  if (Queued* const queue = queue_of(file_stem(tenant), kAccessEnding)) ++queue->dropped;
 }
 
 void TenantAuditFiles::write_until_stopped() {
@@ -106,11 +120,11 @@ void TenantAuditFiles::write_queued() {
 }
 
 Result<> TenantAuditFiles::remove(const Tenant& tenant) {
-  const std::string name = file_name(tenant);
+  const std::string name = file_stem(tenant);
   const std::lock_guard disk(disk_mutex_);
   {
     const std::lock_guard lock(mutex_);
-    queued_.erase(name);
+    std::erase_if(queued_, [&name](const auto& entry) { return entry.first.starts_with(name); });
     if (std::ranges::find(removed_, name) == removed_.end()) removed_.push_back(name);
     if (removed_.size() > kRemovedMax) removed_.pop_front();
   }

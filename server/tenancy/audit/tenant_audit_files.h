@@ -18,7 +18,8 @@ namespace muir::server {
 
 class Tenant;
 
-// The audit files of the tenants, NAME.CLUSTER_ID.log in one directory.  A new tenant with the name of a deleted one
+// The audit files of the tenants in one directory: NAME.CLUSTER_ID.log for the lines that any client can cause, and
+// NAME.CLUSTER_ID.changes.log, which has its own queue and rotation.  A new tenant with the name of a deleted one
 // has another cluster id, so it never continues the old file.  One thread writes them, and has one file open at a time.
 // Used from every thread.
 class TenantAuditFiles {
@@ -26,6 +27,7 @@ class TenantAuditFiles {
   // Limits for lines that wait for the disk; further lines are counted.  Each tenant has kQueuedBytesMin even if the
   // others have used up kAllQueuedBytesMax.
   static constexpr std::size_t kQueuedBytesMin = 8 << 10, kQueuedBytesMax = 1 << 20, kAllQueuedBytesMax = 32 << 20;
+  static constexpr std::size_t kQueuedChangeBytesMax = 8 << 20;  // One request can make 30,000 changes.
 
   // The directory exists.
   TenantAuditFiles(const Clock& clock, std::filesystem::path directory, RotationLimits limits);
@@ -35,6 +37,9 @@ class TenantAuditFiles {
 
   // Queues one line, and puts the time before it.  Never waits for the disk.
   void append(const Tenant& tenant, std::string_view line);
+
+  // The same for the file of changes.  Without a tenant it is that of the operator, which is never removed.
+  void append_change(const Tenant* tenant, std::string_view line);
 
   // Counts a line that is left out.  The file gets the number.
   void count_dropped(const Tenant& tenant);
@@ -49,7 +54,8 @@ class TenantAuditFiles {
   };
   using Batch = std::map<std::string, Queued, std::less<>>;  // By file name.
 
-  Queued* queue_of(const Tenant& tenant);
+  Queued* queue_of(const std::string& stem, std::string_view ending);
+  void enqueue(const std::string& stem, std::string_view ending, std::string_view line);
   std::string with_time(std::string_view line) const;
   void write_until_stopped();
   void write_queued();
@@ -65,7 +71,7 @@ class TenantAuditFiles {
   std::condition_variable changed_;
   Batch queued_;
   std::size_t queued_bytes_ = 0;
-  std::deque<std::string> removed_;  // The file names of the last removed tenants.
+  std::deque<std::string> removed_;  // The beginnings of the file names of the last removed tenants.
   bool is_stopping_ = false;
 
   std::thread writer_;

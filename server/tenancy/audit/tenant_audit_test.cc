@@ -136,6 +136,41 @@ TEST_F(TenantAudit, AFloodDisplacesNoLineOfAnotherTenantOrKind) {
     EXPECT_THAT(log, HasSubstr(part));
 }
 
+TEST_F(TenantAudit, AReadOfStaffIsLoggedOnceInAPeriod) {
+  const auth::Principal vera{"User", "vera"};
+  const AuditActor actor{vera, "10.0.0.1", "OPERATOR", "client"};
+  open();
+  for (int i = 0; i < 3; ++i) audit->staff_read(actor, acme, "pay");
+  audit->staff_read(actor, other, "pay");
+  clock.advance(RecentEvents::kPeriod);
+  audit->staff_read(actor, acme, "pay");
+  EXPECT_EQ(count_of(close(), "Read records topic=pay principal=User:vera host=10.0.0.1 "), 3u);
+}
+
+TEST(RecentEvents, RepeatAnEventWhenTheirMemoryIsUsedUp) {
+  RecentEvents events;
+  EXPECT_TRUE(events.add("first", Instant()));
+  EXPECT_TRUE(events.add(std::string(RecentEvents::kBytesMax, 'x'), Instant()));
+  EXPECT_TRUE(events.add("first", Instant()));
+  EXPECT_FALSE(events.add("first", Instant()));
+}
+
+TEST_F(TenantAudit, OnlyTheChangesThatWereMadeHaveNoLimit) {
+  const auth::Principal alice{"User", "alice"};
+  const AuditActor actor{alice, "10.0.0.1", "CUSTOMERS", "muir-console/10.0.0.2/ada", &acme};
+  open();
+  for (int i = 0; i < 500; ++i) {
+    using enum AuditChange::Class;
+    for (const auto& [outcome, kind] : {std::pair("DENIED", refused), {"UNKNOWN", limited}, {"SUCCESS", made}})
+      audit->changed(actor, {"DELETE_TOPICS", "Topic", "t", "", outcome, &acme, kind});
+  }
+  const std::string log = close();
+  EXPECT_EQ(count_of(log, "=DENIED "), AuditLog::kLinesPerSecondMax);
+  EXPECT_EQ(count_of(log, "=UNKNOWN "), AuditLog::kLinesPerSecondMax);
+  EXPECT_EQ(count_of(log, "=SUCCESS "), 500u);
+  EXPECT_THAT(log, Not(HasSubstr("ada")));  // A tenant's client cannot claim to be the operator's console.
+}
+
 TEST_F(TenantAudit, RotationKeepsTheNewestWholeLines) {
   open({{"muir.tenants.audit.file.max.bytes", "4096"}, {"muir.tenants.audit.max.files", "3"}});
   for (int i = 0; i < 100; ++i) decide(&acme, "t" + std::to_string(i));
@@ -159,7 +194,8 @@ TEST_F(TenantAudit, ALineThatExceedsTheQueueIsCounted) {
 
 TEST_F(TenantAudit, RemovalTakesAllFilesOfTheTenantAndNoOthers) {
   const Tenant later = make_tenant("acme", "later");
-  for (const std::string& name : {name_of(acme), name_of(acme) + ".1", std::string("acme.log")})
+  for (const std::string& name :
+       {name_of(acme), name_of(acme) + ".1", "acme." + acme.cluster_id() + ".changes.log", std::string("acme.log")})
     std::ofstream(directory / name) << "text\n";
   open();
   decide(&acme, "queued");

@@ -14,7 +14,7 @@ namespace muir::server {
 // allowed access nor the failed logins that anybody can cause displace denials.  Used from every thread.
 class TenantLineCounts {
  public:
-  enum class Kind : std::uint8_t { denied, allowed, login, failed_login };
+  enum class Kind : std::uint8_t { denied, allowed, login, failed_login, refused_change, limited_change };
 
   // Counts one line.  Returns the number of such lines in this second, with this one.
   std::uint32_t add(const std::string& tenant, Kind kind, Instant now) {
@@ -30,7 +30,7 @@ class TenantLineCounts {
  private:
   std::mutex mutex_;
   Instant second_{};
-  std::map<std::string, std::array<std::uint32_t, 4>> counts_;
+  std::map<std::string, std::array<std::uint32_t, 6>> counts_;
 };
 
 }  // namespace muir::server

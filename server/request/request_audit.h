@@ -1,0 +1,26 @@
+#pragma once
+
+#include <string_view>
+
+#include "server/request/api_table.h"
+
+// Tells the audit log what the clients of a broker or a proxy change, and what the operator's clients read (ADR 136).
+// All functions run on the shard of the request.
+namespace muir::server {
+
+// Returns whether the request needs audit_changes().  A forwarded one is logged by the broker of its client.
+bool has_changes_to_audit(RequestContext& ctx);
+
+// Waits for `finish`, and logs each change in the request `body` with its outcome in the response.
+PendingResponse audit_changes(RequestContext& ctx, ByteView body, PendingResponse finish);
+
+// Logs a topic that is created because a request names it.  `is_created` is false if nobody waits for the outcome.
+void audit_topic_on_demand(RequestContext& ctx, std::string_view stored, bool is_created);
+
+// Returns whether the client is one of the operator, in a process that has tenants.
+bool is_staff(RequestContext& ctx);
+
+// Logs that such a client gets records of this topic, if it belongs to a tenant.
+void audit_staff_read(RequestContext& ctx, std::string_view stored);
+
+}  // namespace muir::server
