@@ -1,5 +1,6 @@
 """Record batches of format v2, built byte by byte so that a test may also build wrong ones."""
 
+import gzip
 import struct
 
 from harness.crc32c import crc32c
@@ -26,9 +27,11 @@ def record(delta, value, key=None):
     return varint(len(body)) + body
 
 
-def record_batch(values, timestamp_ms, producer=NO_PRODUCER, attributes=0, magic=2, crc=None, count=None, key=None):
+def record_batch(values, timestamp_ms, producer=NO_PRODUCER, attributes=0, magic=2, crc=None, count=None, key=None, is_gzipped=False):
     """A batch of one record a value.  `producer`: (id, epoch, first sequence).  `crc`, `count`: lies, if not None."""
     records = b"".join(record(delta, value, key) for delta, value in enumerate(values))
+    if is_gzipped:
+        records, attributes = gzip.compress(records), attributes | 1
     count = len(values) if count is None else count
     rest = struct.pack(">hiqqqhii", attributes, len(values) - 1, timestamp_ms, timestamp_ms, *producer, count) + records
     crc = crc32c(rest) if crc is None else crc

@@ -110,6 +110,9 @@ class NetServer {
   Shard* listener_shard() const { return options_.listener_shard; }
   std::int64_t request_bytes_max() const { return options_.requests.bytes_max; }
 
+  // Visits each port that is open.  Call it on listener_shard(), or on the first shard if there is none.
+  void visit_listeners(const std::function<void(const Endpoint&, const SaslListener&)>& visit) const;
+
   // Makes drain() leave the sockets open and move them to `handover`, which has an entry for each listener and outlives
   // this.  Call it before drain().
   void keep_sockets(Handover& handover) { handover_ = &handover; }

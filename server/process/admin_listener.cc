@@ -13,6 +13,7 @@
 #include "server/broker/services/broker_services.h"
 #include "server/broker/telemetry/client_telemetry.h"
 #include "server/config/config_text.h"
+#include "server/config/console_client_id.h"
 #include "server/kraft/channel/node_services.h"
 #include "server/kraft/quorum/active_controller.h"
 #include "server/metadata/catch_up.h"
@@ -26,6 +27,8 @@
 #include "server/proxy/proxy_services.h"
 #include "server/runtime/log.h"
 #include "server/runtime/troubles.h"
+#include "server/tenancy/audit/audit_log.h"
+#include "server/tenancy/tenant/tenant_cache.h"
 
 namespace muir::server {
 namespace {
@@ -106,6 +109,11 @@ std::vector<std::string> prefixes_in(const HttpRequest& request) {
   return prefixes == request.query.end() ? std::vector<std::string>() : split_list(prefixes->second);
 }
 
+Task<void> find_owner(const TenantCache& tenants, const std::string& topic, std::shared_ptr<const Tenant>& owner) {
+  if (tenants.current() != nullptr) owner = tenants.current()->owner_of(topic);
+  co_return;
+}
+
 }  // namespace
 
 AdminListener::AdminListener(const MetricSources& sources, const AdminSettings& settings)
@@ -145,6 +153,9 @@ ConfigResult<> AdminListener::serve_admin_port(const MetricSources& sources, con
   if (auto opened = open_credentials(credentials_, settings_); !opened) return opened;
   auto console = read_console_settings(services_.config, settings_, services_.cluster_id, listeners);
   if (!console) return console.error();
+  // The console of a proxy may connect to the cluster behind it, which does not know the tenants.
+  if (services_.has<ProxyServices>() && services_.tenants != nullptr)
+    console->on_read = std::bind_front(&AdminListener::audit_console_read, this, sources);
   console_ = console_handler(*console);
   if (!settings_.login_config.empty()) {
     auto logins = KafkaLogins::open(settings_.login_config, *console);
@@ -299,13 +310,25 @@ HttpResponse AdminListener::scrape_tenant(const HttpRequest& request, const Tena
 }
 
 // A name with @ may belong to a tenant's user or to one of the cluster.
-BasicResult<HttpHandler, HttpResponse> AdminListener::log_in(const BasicCredentials& given, const std::string& peer) {
+BasicResult<HttpHandler, HttpResponse> AdminListener::log_in(const BasicCredentials& given,
+                                                             const HttpRequest& request) {
   if (const ProcessState state = state_; state != ProcessState::running) return verdict_on({describe(state)});
   if (self_service_) {
-    auto handler = self_service_->log_in(given, peer);
+    auto handler = self_service_->log_in(given, request);
     if (handler || handler.error().status != 401 || !kafka_logins_) return handler;
   }
-  return kafka_logins_->log_in(given, peer);
+  return kafka_logins_->log_in(given, request);
+}
+
+void AdminListener::audit_console_read(const MetricSources& sources, const HttpRequest& request,
+                                       const std::string& topic) {
+  if (state_ != ProcessState::running) return;
+  std::shared_ptr<const Tenant> owner;
+  sources.run_on(*services_.shards.front(), [&] { return find_owner(*services_.tenants, topic, owner); });
+  if (!owner) return;
+  const auth::Principal user{"User", request.user};
+  const std::string client_id = ConsoleUser{request.user, request.peer}.client_id();
+  services_.audit.staff_read({user, request.peer, kListenerName, client_id}, *owner, owner->to_client(topic));
 }
 
 HttpResponse AdminListener::respond(const HttpRequest& request) {

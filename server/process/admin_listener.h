@@ -61,7 +61,8 @@ class AdminListener {
   HttpResponse respond(const HttpRequest& request);
   HttpResponse scrape(const HttpRequest& request);
   HttpResponse scrape_tenant(const HttpRequest& request, const Tenant& tenant, const auth::Subject& user);
-  BasicResult<HttpHandler, HttpResponse> log_in(const BasicCredentials& given, const std::string& peer);
+  BasicResult<HttpHandler, HttpResponse> log_in(const BasicCredentials& given, const HttpRequest& request);
+  void audit_console_read(const MetricSources& sources, const HttpRequest& request, const std::string& topic);
 
   Services& services_;
   const AdminSettings settings_;

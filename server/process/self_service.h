@@ -24,17 +24,17 @@ class SelfService {
   SelfService(MetricSources sources, const MetricsCollector& collector, bool is_writable, Scrape scrape);
 
   // A UserLogin.
-  BasicResult<HttpHandler, HttpResponse> log_in(const BasicCredentials& given, const std::string& peer);
+  BasicResult<HttpHandler, HttpResponse> log_in(const BasicCredentials& given, const HttpRequest& first);
 
  private:
   struct User {
     std::string name;
     std::shared_ptr<const Tenant> tenant;
-    std::string listener;  // The one whose addresses the user sees.  Empty if this node has none for the tenant.
-    bool are_tenants_loaded = false;
+    std::string listener;  // The one whose addresses the user sees.
   };
 
-  Task<void> find_tenant(std::string_view name, User& user) const;
+  void watch(const HttpRequest& request, const User& user, PasswordMechanisms offered) const;
+  void log_refusal(const User& user, const std::string& peer, std::string_view why);
   HttpResponse respond(const User& user, const HttpRequest& request);
   HttpResponse call_api(const User& user, const HttpRequest& request);
   void connect_console(const User& user, const std::string& peer, ConsoleSettings& settings);
@@ -48,6 +48,7 @@ class SelfService {
   RequestGate requests_{RequestGate::Limits()};  // By tenant.
   std::mutex log_mutex_;
   LogRateLimiter log_limiter_;
+  LogRateLimiter refusals_limiter_;
 };
 
 }  // namespace muir::server

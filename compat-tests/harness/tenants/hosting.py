@@ -6,6 +6,7 @@ from typing import Any
 from harness.broker_process import Broker, muir_program
 from harness.free_ports import free_ports
 from harness.schema_client import Client
+from harness.security.certificates import Authority
 
 SECONDS_MAX = 180
 
@@ -39,6 +40,16 @@ class Host:
         own = next(line for line in broker.file.read_text().splitlines() if line.startswith("listeners="))
         broker.settings = {**(broker.settings or {}), **SETTINGS, "listeners": own.removeprefix("listeners=") + added,
                            "advertised.listeners": f"PLAINTEXT://{broker.address}{added}", **settings}
+
+    def add_listener_for_names(self) -> None:
+        """Adds the listener NAMED, at which the users of a tenant with server.names log in."""
+        self.addresses["NAMED"] = address = f"127.0.0.1:{free_ports(1)[0]}"
+        settings = self.broker.settings
+        for key, entry in (("listeners", f"NAMED://{address}"), ("advertised.listeners", f"NAMED://{address}"),
+                           ("listener.security.protocol.map", "NAMED:SASL_SSL"), ("muir.tenants.listeners", "NAMED")):
+            settings[key] += f",{entry}"
+        keys = {**Authority(self.broker.directory / "named").server("broker").key_settings("PEM"), "sasl.enabled.mechanisms": "PLAIN"}
+        settings |= {f"listener.name.named.{key}": value for key, value in keys.items()}
 
     def client(self, listener: str | None = None) -> Client:
         """Returns a client of a listener for tenants, or else one of the operator."""

@@ -204,7 +204,7 @@ class Decoding(unittest.TestCase):
         self.assertEqual([value["data"]["offset"] for value in decoded(node, "__consumer_offsets", field="data.group=readers")], [42])
 
     def test_a_tenant_searches_without_the_operators_schemas(self) -> None:
-        node.must("PUT", "tenants/acme", {"settings": {"super.users": "User:admin"}})
+        node.must("PUT", "tenants/acme", {"settings": {"super.users": "User:admin", "listeners": "LOGIN"}})
         node.must("PUT", "tenants/acme/users/admin", {"password": "p"})
         tenant = Console()
         tenant.address, tenant.headers["Authorization"] = node.address, basic("admin@acme:p")

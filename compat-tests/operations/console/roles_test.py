@@ -130,7 +130,7 @@ class Roles(unittest.TestCase):
 
     def test_quotes_stay_in_a_password_with_a_warning(self) -> None:
         self.assertEqual(self.login("quoted", '"hunter2"').status(), 200)
-        eventually("the line is named", lambda: "line 7 has quotes" in self.node.broker.log.read_text())
+        eventually("the line is named", lambda: "line 6 has quotes" in self.node.broker.log.read_text())
         self.assertNotIn("hunter2", self.node.broker.log.read_text())
 
     def test_a_wrong_file_stops_the_start(self) -> None:

@@ -17,7 +17,7 @@ struct Detour;
 
 struct ConsoleSettings {
   std::int32_t node_id = -1;
-  std::string version = {};  // Of Muir.  Both are empty for a tenant.
+  std::string version = {};  // The version of Muir.  It and the commit are empty for a tenant.
   std::string commit = {};
   bool is_writable = false;
   std::string bootstrap_servers;                 // Empty if the console has nothing to connect to.
@@ -30,6 +30,9 @@ struct ConsoleSettings {
   // Both are null for a tenant, which must not read the operator's schemas, and has a gate for all its requests.
   std::shared_ptr<SchemaRegistry> registry = {};
   std::shared_ptr<RequestGate> search_gate = {};
+
+  // Called after a response with records of a topic.  May be empty.
+  std::function<void(const HttpRequest&, const std::string& topic)> on_read = {};
 
   // Only for a request of a tenant's user:
   std::string tenant = {};

@@ -2,6 +2,8 @@
 
 #include <chrono>
 #include <memory>
+#include <string>
+#include <utility>
 
 #include "server/client/connection/dialer.h"
 
@@ -14,10 +16,12 @@ class ConsoleDialer {
 
   // Without `security` it connects in plaintext.  A detour has a deadline of its own.
   explicit ConsoleDialer(const std::shared_ptr<const NodeSecurity>& security,
-                         const std::shared_ptr<const Detour>& detour = nullptr)
+                         const std::shared_ptr<const Detour>& detour = nullptr, std::string client_id = "muir")
       : dialer_(detour ? Dialer(security, detour)
                        : Dialer(security ? security : std::make_shared<const NodeSecurity>(), this_thread_,
-                                {.setup_timeout = kStepTimeMax, .login_timeout = kStepTimeMax})) {}
+                                {.client_id = std::move(client_id),
+                                 .setup_timeout = kStepTimeMax,
+                                 .login_timeout = kStepTimeMax})) {}
 
   // Copies must not outlive this object.
   const Dialer& get() const { return dialer_; }

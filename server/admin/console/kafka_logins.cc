@@ -64,7 +64,8 @@ ConfigResult<std::unique_ptr<KafkaLogins>> KafkaLogins::open(const std::string& 
   return std::unique_ptr<KafkaLogins>(new KafkaLogins(std::move(console), std::move(*client)));
 }
 
-BasicResult<HttpHandler, HttpResponse> KafkaLogins::log_in(const BasicCredentials& given, const std::string& peer) {
+BasicResult<HttpHandler, HttpResponse> KafkaLogins::log_in(const BasicCredentials& given, const HttpRequest& first) {
+  const std::string& peer = first.peer;
   if (!fits_into_sasl(given.name) || !fits_into_sasl(given.password)) return login_required();
   const std::string claim = peer + " " + given.name + ":" + given.password;
   const OwnedBytes proof = auth::hmac(auth::Digest::sha_256, key_, as_bytes(claim));

@@ -23,7 +23,7 @@ class KafkaLogins {
   static ConfigResult<std::unique_ptr<KafkaLogins>> open(const std::string& file, ConsoleSettings console);
 
   // A UserLogin.
-  BasicResult<HttpHandler, HttpResponse> log_in(const BasicCredentials& given, const std::string& peer);
+  BasicResult<HttpHandler, HttpResponse> log_in(const BasicCredentials& given, const HttpRequest& first);
 
  private:
   using Security = std::shared_ptr<const NodeSecurity>;
@@ -36,7 +36,7 @@ class KafkaLogins {
   };
 
   static constexpr std::size_t kVerifiedMax = 256;
-  static constexpr std::chrono::seconds kVerifiedAgeMax{30};
+  static constexpr std::chrono::seconds kVerifiedAgeMax{3};
 
   KafkaLogins(ConsoleSettings console, NodeSecuritySettings client);
 

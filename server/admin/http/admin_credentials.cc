@@ -37,7 +37,7 @@ ConfigResult<> AdminCredentials::open() {
   if (auto loaded = load_users(first); !loaded) return loaded;
   if (auto loaded = load_tls(first); !loaded) return loaded;
   loaded_ = std::make_shared<const Loaded>(std::move(first));
-  loaded_at_ = clock_.now();
+  loaded_at_ = tls_loaded_at_ = clock_.now();
   return {};
 }
 
@@ -45,8 +45,13 @@ std::shared_ptr<const AdminCredentials::Loaded> AdminCredentials::get() {
   const std::lock_guard lock(mutex_);
   if (clock_.now() - loaded_at_ < kAgeMax) return loaded_;
   Loaded next = *loaded_;
-  for (const ConfigResult<>& loaded : {load_users(next), load_tls(next)}) {
-    if (!loaded) log_warn("Kept the old credentials of the admin listener", field("why", loaded.error().message));
+  const auto warn = [](const ConfigError& error) {
+    log_warn("Kept the old credentials of the admin listener", field("why", error.message));
+  };
+  if (const auto loaded = load_users(next); !loaded && log_limiter_.admits(clock_.now())) warn(loaded.error());
+  if (clock_.now() - tls_loaded_at_ >= kTlsAgeMax) {
+    if (const auto loaded = load_tls(next); !loaded) warn(loaded.error());
+    tls_loaded_at_ = clock_.now();
   }
   loaded_ = std::make_shared<const Loaded>(std::move(next));
   loaded_at_ = clock_.now();

@@ -8,15 +8,16 @@
 
 #include "auth/tls/tls_context.h"
 #include "server/admin/http/admission.h"
+#include "server/runtime/log_rate_limiter.h"
 #include "wire/base/clock.h"
 
 namespace muir::server {
 
-// The certificate and the users of the admin listener.  Their files are read again when they are older than kAgeMax,
-// so that they can change without a restart.  May be used on any thread that may block.
+// The certificate and the users of the admin listener.  Their files are read again when they are too old, so that
+// they can change without a restart.  May be used on any thread that may block.
 class AdminCredentials {
  public:
-  static constexpr std::chrono::seconds kAgeMax{30};
+  static constexpr std::chrono::seconds kAgeMax{2}, kTlsAgeMax{30};
 
   struct Loaded {
     std::shared_ptr<const auth::TlsContext> tls;  // Null without TLS.
@@ -42,6 +43,8 @@ class AdminCredentials {
   std::mutex mutex_;
   std::shared_ptr<const Loaded> loaded_;
   Instant loaded_at_{};
+  Instant tls_loaded_at_{};
+  LogRateLimiter log_limiter_;
 };
 
 }  // namespace muir::server

@@ -4,9 +4,11 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "server/admin/http/admin_role.h"
 #include "server/config/config_error.h"
+#include "server/config/ip_network.h"
 
 namespace muir::server {
 
@@ -20,6 +22,8 @@ struct AdminSettings {
   bool serves_only_metrics = false;             // And the health checks, because the listener is not protected.
   bool admits_tenants = false;
   std::string login_config;  // The file that says where Kafka users log in.  Empty: they are not admitted.
+  std::vector<IpNetwork> reverse_proxies;  // They name the client in X-Forwarded-For.
+  std::vector<IpNetwork> load_balancers;   // They name it in a header of the PROXY protocol.
 
   bool authenticates() const { return !users_file.empty() || !principals.empty() || !login_config.empty(); }
   bool admits_only_users_of_file() const { return principals.empty() && login_config.empty() && !admits_tenants; }

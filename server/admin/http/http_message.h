@@ -10,14 +10,18 @@
 
 namespace muir::server {
 
+class WatchedLogin;
+
 // A request to the admin listener, after authentication.  All of its text comes from the client.
 struct HttpRequest {
   std::string method;                                     // "GET", "POST" and so on.
   std::vector<std::string> path;                          // The segments, percent-decoded.  Empty for "/".
   std::map<std::string, std::string, std::less<>> query;  // Percent-decoded; commas join repeated keys.
   std::string body;
-  std::string user;  // Empty if the listener does not authenticate.
-  std::string peer;  // The IP address of the connection.
+  std::string user;                // Empty if the listener does not authenticate.
+  std::string peer;                // The IP address of the connection, or the one that a trusted proxy has named.
+  bool is_peer_the_client = true;  // False if the request has passed a proxy that hides the client's address.
+  WatchedLogin* login = nullptr;   // Null outside of an HttpServer.
   AdminRole role = AdminRole::metrics;
 
   bool is_scrape() const { return !path.empty() && path.front() == "metrics"; }

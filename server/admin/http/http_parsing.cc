@@ -85,6 +85,11 @@ HttpRequestParser::State HttpRequestParser::finish() {
   received_.has_requested_with = message.count("X-Requested-With") > 0;
   received_.content_type = message[http::field::content_type];
   received_.authorization = message[http::field::authorization];
+  for (auto [line, end] = message.equal_range("X-Forwarded-For"); line != end; ++line)
+    received_.forwarded_for.append(received_.forwarded_for.empty() ? "" : ",").append(line->value());
+  for (const char* const name :
+       {"X-Forwarded-For", "X-Forwarded-Proto", "X-Forwarded-Host", "X-Real-IP", "Forwarded", "Via"})
+    received_.is_forwarded = received_.is_forwarded || message.count(name) > 0;
   received_.keeps_alive = message.keep_alive() && message.version() >= 11;
   return State::complete;
 }

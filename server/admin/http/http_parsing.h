@@ -17,6 +17,8 @@ struct ReceivedRequest {
   std::string fetch_site;  // Sec-Fetch-Site.
   std::string content_type;
   std::string authorization;
+  std::string forwarded_for;        // All lines of X-Forwarded-For, with commas between them.
+  bool is_forwarded = false;        // It has a header that proxies add.
   std::string principal;            // Empty if the client has no certificate.
   bool has_requested_with = false;  // X-Requested-With, which the console sets.
   bool keeps_alive = false;

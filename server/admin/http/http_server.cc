@@ -13,6 +13,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "server/admin/http/client_address.h"
 #include "server/admin/http/http_stream.h"
 #include "server/runtime/log.h"
 #include "server/runtime/printed_address.h"
@@ -27,6 +28,7 @@ using State = HttpRequestParser::State;
 constexpr std::chrono::milliseconds kAcceptRetry{100};
 constexpr std::chrono::milliseconds kWrongPasswordDelay{100};
 constexpr std::chrono::seconds kFinishTimeMax{2};
+constexpr std::chrono::seconds kProxyHeaderTimeMax{5};
 constexpr int kCleanUpIntervalMs = 1000;
 constexpr Time::time_point kInHandler = Time::time_point::max(), kReplaced = Time::time_point::min();
 
@@ -51,6 +53,23 @@ void compress_scrape(const ReceivedRequest& received, HttpResponse& response) {
   if (!wire::compress({wire::CompressionType::gzip, kFastestLevel}, as_bytes(response.body), compressed)) return;
   response.body = std::string(as_text(compressed));
   response.headers.emplace_back("Content-Encoding", "gzip");
+}
+
+// Ends the connection so that closing it also discards the bytes that the client has not received.
+void abort_connection(int fd) {
+  const linger at_once{1, 0};
+  ::setsockopt(fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+  ::shutdown(fd, SHUT_RDWR);
+}
+
+// The principals of certificates do not change while the process runs.
+void watch_operator(const ReceivedRequest& received, const AdminSettings& settings, AdminCredentials& credentials) {
+  if (settings.users_file.empty() || settings.principals.contains(received.principal)) return;
+  received.request.login->depend_on([&credentials, given = received.authorization, role = received.request.role] {
+    const auto loaded = credentials.get();
+    const auto user = loaded->users.authenticate(given);
+    return user && loaded->users.role_of(*user) == role;
+  });
 }
 
 }  // namespace
@@ -136,21 +155,36 @@ void HttpServer::begin(int fd, std::string peer) {
   }
 }
 
+bool HttpServer::read_proxy_header(HttpStream& stream, Client& client) {
+  std::string named;
+  if (stream.read_proxy_header(named, Time::now() + kProxyHeaderTimeMax)) {
+    client.is_hidden = named.empty();
+    if (!client.is_hidden) client.address = std::move(named);
+    return true;
+  }
+  const std::lock_guard lock(headers_mutex_);
+  if (headers_limiter_.admits(system_clock().now())) {
+    log_info("Closed a connection from muir.admin.load.balancers that has no header of the PROXY protocol",
+             field("client", client.address), field("not_logged_before", headers_limiter_.left_out()));
+  }
+  return false;
+}
+
 void HttpServer::serve(Connection& connection) {
   const auto context = credentials_.get()->tls;
   HttpStream stream(connection.fd, context ? context->new_connection() : nullptr);
+  Client client{.address = connection.peer};
+  if (is_in(settings_.load_balancers, client.address) && !read_proxy_header(stream, client)) return;
   if ((context && stream.tls() == nullptr) || !stream.shake_hands(Time::now() + kRequestTimeMax)) return;
-  std::string principal;
   if (context && ::SSL_get0_peer_certificate(stream.tls()) != nullptr) {
-    if (const auto proved = context->principal_of(stream.tls())) principal = proved->to_string();
+    if (const auto proved = context->principal_of(stream.tls())) client.principal = proved->to_string();
   }
   std::string bytes;
-  while (serve_request(connection, stream, bytes, principal)) continue;
+  while (serve_request(connection, stream, bytes, client)) continue;
 }
 
 // Returns whether the connection stays open.
-bool HttpServer::serve_request(Connection& connection, HttpStream& stream, std::string& bytes,
-                               const std::string& principal) {
+bool HttpServer::serve_request(Connection& connection, HttpStream& stream, std::string& bytes, const Client& client) {
   const auto deadline = Time::now() + kRequestTimeMax;
   HttpRequestParser parser;
   State state = parser.parse(bytes);
@@ -162,8 +196,13 @@ bool HttpServer::serve_request(Connection& connection, HttpStream& stream, std::
     if (!stream.read_more(bytes, deadline)) return false;
   }
   ReceivedRequest received = state == State::complete ? parser.take() : ReceivedRequest{};
-  received.principal = principal;
-  received.request.peer = connection.peer;
+  received.principal = client.principal;
+  received.request.peer = client.address;
+  received.is_forwarded = received.is_forwarded || client.is_hidden;
+  find_client_address(received, settings_.reverse_proxies);
+  const auto login = logins_.begin();
+  received.request.login = login.get();
+  const auto ends_connection = login->on_end([&connection] { abort_connection(connection.fd); });
   const bool wants_body = received.request.method != "HEAD";
   if (!wants_body) received.request.method = "GET";
   if (connection.waits_since.exchange(kInHandler) == kReplaced) return false;
@@ -195,6 +234,7 @@ HttpResponse HttpServer::respond_to_operator(ReceivedRequest& received) {
   if (++running_handlers_ <= kHandlersMax) {
     try {
       auto refusal = admit(received, settings_, credentials_.get()->users);
+      if (!refusal) watch_operator(received, settings_, credentials_);
       response = refusal ? std::move(*refusal) : handlers_.others(received.request);
     } catch (const std::exception& failure) {
       response = response_to(failure);

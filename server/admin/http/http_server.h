@@ -14,6 +14,7 @@
 #include "server/admin/http/admin_credentials.h"
 #include "server/admin/http/admin_settings.h"
 #include "server/admin/http/http_message.h"
+#include "server/admin/http/login_watch.h"
 #include "server/admin/http/shared_admission.h"
 
 namespace muir::server {
@@ -57,12 +58,20 @@ class HttpServer {
     std::atomic<bool> has_ended{false};
   };
 
+  // What is known of a client before its first request.
+  struct Client {
+    std::string address;
+    bool is_hidden = false;  // The address is that of a load balancer.
+    std::string principal;   // Empty if it has no certificate.
+  };
+
   void accept_loop();
   void begin(int fd, std::string peer);
   void make_room();
   void remove(std::list<Connection>::iterator connection);
   void serve(Connection& connection);
-  bool serve_request(Connection& connection, HttpStream& stream, std::string& bytes, const std::string& principal);
+  bool read_proxy_header(HttpStream& stream, Client& client);
+  bool serve_request(Connection& connection, HttpStream& stream, std::string& bytes, const Client& client);
   HttpResponse respond(ReceivedRequest& received);
   HttpResponse respond_to_operator(ReceivedRequest& received);
 
@@ -75,6 +84,9 @@ class HttpServer {
   std::atomic<int> running_handlers_{0};
   std::mutex wrong_passwords_;  // Held during the delay after one.
   std::atomic<bool> is_stopping_{false};
+  LogRateLimiter headers_limiter_;
+  std::mutex headers_mutex_;  // Guards headers_limiter_.
+  LoginWatch logins_;
   std::thread accepting_;
 };
 

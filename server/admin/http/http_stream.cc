@@ -10,6 +10,8 @@
 #include <poll.h>
 #include <sys/socket.h>
 
+#include "server/transport/proxy_header.h"
+
 namespace muir::server {
 namespace {
 
@@ -34,6 +36,24 @@ bool HttpStream::may_retry(long result, short event, Deadline deadline) const {
   ::ERR_clear_error();
   if (error != SSL_ERROR_WANT_READ && error != SSL_ERROR_WANT_WRITE) return false;
   return wait_for(error == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT, deadline);
+}
+
+bool HttpStream::read_proxy_header(std::string& peer, Deadline deadline) {
+  OwnedBytes bytes(ProxyHeader::kBytesMax);
+  for (std::size_t taken = 0; wait_for(POLLIN, deadline);) {
+    const long count = ::recv(fd_, bytes.data() + taken, bytes.size() - taken, MSG_PEEK);
+    if (count < 0 && (errno == EAGAIN || errno == EINTR)) continue;
+    if (count <= 0) break;
+    const auto header = parse_proxy_header(ByteView(bytes).first(taken + static_cast<std::size_t>(count)));
+    if (!header) break;
+    const std::size_t wanted = *header ? (*header)->size - taken : static_cast<std::size_t>(count);
+    if (::recv(fd_, bytes.data() + taken, wanted, 0) != static_cast<long>(wanted)) break;
+    taken += wanted;
+    if (!*header) continue;
+    peer = (*header)->client ? (*header)->client->host : "";
+    return true;
+  }
+  return false;
 }
 
 bool HttpStream::shake_hands(Deadline deadline) {

@@ -19,6 +19,9 @@ class HttpStream {
 
   const SSL* tls() const { return tls_.get(); }
 
+  // Reads the header of the PROXY protocol and no byte after it, before shake_hands().  Sets `peer` to the client that
+  // it names, or clears it if it names none.
+  bool read_proxy_header(std::string& peer, Deadline deadline);
   bool shake_hands(Deadline deadline);
   bool read_more(std::string& bytes, Deadline deadline);
   bool write(std::string_view bytes, Deadline deadline);

@@ -7,7 +7,10 @@
 namespace muir::server {
 
 HttpResponse login_required() {
-  return password_required("A user name and a password are required. Users of a tenant log in as USER@TENANT.");
+  return password_required(
+      "A user name and a password are required. Users of a tenant log in as USER@TENANT. "
+      "Their password is accepted only from an address at which it is also sufficient for the tenant's Kafka listener. "
+      "The audit log has the reason for a rejection.");
 }
 
 std::optional<HttpResponse> SharedAdmission::respond(ReceivedRequest& received, const AdminSettings& settings,
@@ -25,7 +28,7 @@ std::optional<HttpResponse> SharedAdmission::respond(ReceivedRequest& received, 
   const auto release = [](std::atomic<int>* count) { --*count; };
   const std::unique_ptr<std::atomic<int>, decltype(release)> counted(&handlers_, release);
   if (++handlers_ > kHandlersMax) return too_many_requests("Too many requests are in progress.");
-  const auto handler = log_in_(*given, request.peer);
+  const auto handler = log_in_(*given, request);
   if (!handler) {
     if (handler.error().status == 401) log_failure(request.peer);
     return handler.error();

@@ -12,8 +12,7 @@
 namespace muir::server {
 
 // Returns the handler for the requests of a Kafka user, or the response to a failed login.  May block.
-using UserLogin =
-    std::function<BasicResult<HttpHandler, HttpResponse>(const BasicCredentials&, const std::string& peer)>;
+using UserLogin = std::function<BasicResult<HttpHandler, HttpResponse>(const BasicCredentials&, const HttpRequest&)>;
 
 // Returns the response to every wrong name, password or address.
 HttpResponse login_required();

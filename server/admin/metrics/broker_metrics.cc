@@ -231,7 +231,7 @@ void write_topic_traffic(Exposition& out, const TopicTraffic& topics, const Topi
            failed_acknowledgements);
 }
 
-void write_partition_metrics(Exposition& out, const Partitions& partitions) {
+void write_partition_metrics(Exposition& out, const Partitions& partitions, bool with_sizes) {
   std::vector<Labels> labels;
   labels.reserve(partitions.size());
   for (const PartitionSample& one : partitions)
@@ -255,6 +255,7 @@ void write_partition_metrics(Exposition& out, const Partitions& partitions) {
         [](const auto& one) { return one.log_start.value; });
   write("kafka_log_log_logendoffset", "The next offset of a replica.",
         [](const auto& one) { return one.log_end.value; });
+  if (!with_sizes) return;
   write("kafka_log_log_numlogsegments", "Segments of a replica.", [](const auto& one) { return one.segments; });
   write("kafka_log_log_size", "Bytes of a replica.", [](const auto& one) { return one.size_bytes; });
   write("kafka_log_log_retentionsizein_percent", "Size of a replica in percent of retention.bytes; 0 without a limit.",

@@ -84,7 +84,8 @@ void scrape_topics_and_groups(const MetricSources& sources, const TenantView& vi
             sample.broker.lacks_groups);
   const BrokerSample broker = with_client_names(view.tenant, std::move(sample.broker));
   const SeriesDetail detail = series_detail_of(sources.services.config);
-  if (detail == SeriesDetail::partitions) write_partition_metrics(out, broker.partitions);
+  // DescribeLogDirs has the sizes only for those who may describe the cluster.
+  if (detail == SeriesDetail::partitions) write_partition_metrics(out, broker.partitions, view.shows_usage());
   write_offset_metrics(out, broker, detail);
 }
 
