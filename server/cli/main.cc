@@ -43,6 +43,13 @@ void keep_some_memory() {
   ::mallopt(M_TRIM_THRESHOLD, kKeptHeapBytes);
 }
 
+void set_up_process() {
+  server::forbid_core_dumps();
+  server::adopt_launcher();
+  keep_some_memory();
+  server::adopt_kerberos_file();
+}
+
 constexpr const char* kEnvConfigHelp =
     "Read settings from the environment variables of this container image: {apache,confluent,bitnami,auto}";
 
@@ -158,10 +165,7 @@ void add_explain(const server::Command& acl, server::ExplainArguments& arguments
 }  // namespace
 
 int main(int argc, char** argv) {
-  server::forbid_core_dumps();
-  server::adopt_launcher();
-  keep_some_memory();
-  server::adopt_kerberos_file();
+  set_up_process();
   const server::CommandLine command_line(
       "Muir: a Kafka broker and controller",
       fmt::format("muir {} (Kafka {}) commit {}", server::kVersion, server::kKafkaVersion, server::kCommit));

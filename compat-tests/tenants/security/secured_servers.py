@@ -206,4 +206,5 @@ class SecuredProxy:
             raise ValueError(str(refusal)) from None
 
     def delete(self, name: str) -> None:
+        self.alter(name, {"state": "deleted"})
         self.proxy.reload({key: value for key, value in self.proxy.settings.items() if f".tenant.{name}." not in key})

@@ -108,7 +108,8 @@ class Offboarding(RulesCase):
         self.change(first, self.tenant(FIRST, DELETED), restarts=True)
         self.change(first, self.tenant(SECOND))
         self.wait_for_log(first, "deletion of the last tenant of this name is not complete")
-        self.operator.must("LeaveGroup", group_id=f"{self.name}__orders", members=[{"member_id": made.member_id, "group_instance_id": INSTANCE}])
+        member = {"member_id": made.member_id, "group_instance_id": INSTANCE}
+        self.operator.must("LeaveGroup", group_id=f"{self.name}__orders", members=[member])
         self.wait_for_log(first, "Deleted tenant")
         self.assertEqual(self.stored(), {})
         self.assertEqual(len(stored_names(self.operator, self.name)["topics"]), 2)

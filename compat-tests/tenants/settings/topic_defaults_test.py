@@ -13,7 +13,8 @@ from harness.tenants.belongings import produce
 from tenants.rules.rules_case import SET, RulesCase, resource
 
 HOUR, DAY = "3600000", "86400000"
-CLUSTER = {"num.partitions": "50", "min.insync.replicas": "2", "log.cleaner.min.compaction.lag.ms": HOUR, "log.local.retention.bytes": "9000000"}
+CLUSTER = {"num.partitions": "50", "min.insync.replicas": "2", "log.cleaner.min.compaction.lag.ms": HOUR,
+           "log.local.retention.bytes": "9000000"}
 DEFAULTS = {"topic.remote.storage.enable": "true", "topic.local.retention.ms": DAY, "topic.remote.copy.lag.ms": HOUR,
             "topic.max.compaction.lag.ms": DAY, "topic.file.delete.delay.ms": "5000", "num.partitions": "1"}
 RULES = {"topic.fixed.remote.storage.enable": "true", "topic.max.local.retention.ms": "2592000000", "max.partitions": "40"}
