@@ -50,8 +50,9 @@ class IdentityAttempts(IsolationCase):
                              0)
             eventually(f"a login in the audit log of {tenant}", lambda one=tenant: f"User:{USERS[one]}" in self.audit_log(one),
                        WAIT_SECONDS_MAX)
+        own_acl = f'details="ALLOW User:{USERS[NEIGHBOUR]} ALL from * on LITERAL TOPIC"'  # The attacker has created it in its own cluster.
         for foreign in (f"User:{USERS[NEIGHBOUR]}", SERVER_NAMES[NEIGHBOUR], OPERATOR, HOST, f"{ATTACKER}__"):
-            self.assertNotIn(foreign, self.audit_log(ATTACKER))
+            self.assertNotIn(foreign, self.audit_log(ATTACKER).replace(own_acl, ""))
 
     def audit_log(self, tenant: str) -> str:
         return "".join(path.read_text() for path in self.cluster.deployment.audit_folder.glob(f"{tenant}.*"))
