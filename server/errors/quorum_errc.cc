@@ -11,7 +11,7 @@ class QuorumCategory : public boost::system::error_category {
   std::string message(int value) const override {
     switch (static_cast<QuorumErrc>(value)) {
       case QuorumErrc::malformed_quorum_state:
-        return "quorum-state is malformed";
+        return "quorum-state is malformed or has a wrong checksum";
       case QuorumErrc::unsupported_quorum_state:
         return "quorum-state has an unsupported data_version";
       case QuorumErrc::malformed_control_record:

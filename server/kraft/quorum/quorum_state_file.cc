@@ -1,10 +1,12 @@
 #include "server/kraft/quorum/quorum_state_file.h"
 
 #include <boost/json.hpp>
+#include <fmt/format.h>
 
 #include "server/errors/quorum_errc.h"
 #include "storage/disk/atomic_file.h"
 #include "wire/codec/json_members.h"
+#include "wire/record/crc32c.h"
 
 namespace muir::server {
 namespace {
@@ -13,6 +15,13 @@ namespace json = boost::json;
 
 constexpr std::string_view kQuorumStateFileName = "/quorum-state";
 constexpr std::int32_t kNone = -1;  // No leader, no vote.
+// Apache Kafka ignores this member, and does not write it.
+constexpr std::string_view kChecksumMember = "muirCrc32c";
+
+// Covers the values and not the text, because operators edit `currentVoters` and reformat the file.
+std::uint32_t election_checksum(std::int32_t leader, std::int32_t epoch, std::int32_t voted, const Uuid& directory) {
+  return wire::crc32c(as_bytes(fmt::format("{} {} {} {}", leader, epoch, voted, directory.to_string())));
+}
 
 // Absent in version 0, and then not known.
 Result<Uuid> voted_directory(const json::value& object, std::int16_t version) {
@@ -39,6 +48,10 @@ Result<storage::ElectionState> parse_quorum_state(std::string_view text) {
   const auto directory = voted_directory(object, *version);
   if (!leader || !epoch || !voted || !directory) return QuorumErrc::malformed_quorum_state;
   if (*epoch < 0 || *leader < kNone || *voted < kNone) return QuorumErrc::malformed_quorum_state;
+  if (json_members::find(object, kChecksumMember) != nullptr &&
+      json_members::integer<std::int64_t>(object, kChecksumMember) !=
+          election_checksum(*leader, *epoch, *voted, *directory))
+    return QuorumErrc::malformed_quorum_state;
 
   storage::ElectionState election{.epoch = Epoch{*epoch}};
   if (*leader != kNone) election.leader_id = NodeId{*leader};
@@ -50,6 +63,7 @@ std::string format_quorum_state(const storage::ElectionState& election, std::int
                                 const storage::VoterSet& voters) {
   const std::int32_t leader = election.leader_id.value_or(NodeId{kNone}).value;
   const std::int32_t voted = election.voted ? election.voted->id.value : kNone;
+  const Uuid directory = election.voted && kraft_version != 0 ? election.voted->directory_id : Uuid{};
   json::object object;
   if (kraft_version == 0) object["clusterId"] = "";
   object["leaderId"] = leader;
@@ -60,9 +74,10 @@ std::string format_quorum_state(const storage::ElectionState& election, std::int
     json::array& current = object["currentVoters"].emplace_array();
     for (const NodeId id : voters.ids()) current.push_back(json::object{{"voterId", id.value}});
   } else {
-    object["votedDirectoryId"] = election.voted ? election.voted->directory_id.to_string() : Uuid{}.to_string();
+    object["votedDirectoryId"] = directory.to_string();
   }
   object["data_version"] = kraft_version == 0 ? 0 : 1;
+  object[kChecksumMember] = election_checksum(leader, election.epoch.value, voted, directory);
   return json::serialize(object);
 }
 

@@ -28,16 +28,31 @@ TEST(QuorumStateFile, ReadsWhatKafkaWrites) {
   EXPECT_EQ(*old, (ElectionState{Epoch{3}, std::nullopt, ReplicaKey{NodeId{1}, Uuid{}}}));
 }
 
-TEST(QuorumStateFile, WritesWhatKafkaWrites) {
+TEST(QuorumStateFile, WritesWhatKafkaWritesAndAChecksum) {
   const ElectionState voted{Epoch{8}, std::nullopt, ReplicaKey{NodeId{1}, kDirectory}};
   const VoterSet voters{{{.key = {NodeId{1}, {}}}, {.key = {NodeId{2}, {}}}}};
 
-  EXPECT_EQ(
-      format_quorum_state(voted, 1, voters),
-      R"({"leaderId":-1,"leaderEpoch":8,"votedId":1,"votedDirectoryId":"dgq6giI-QAO5GJ6wZnbbKA","data_version":1})");
+  EXPECT_EQ(format_quorum_state(voted, 1, voters),
+            R"({"leaderId":-1,"leaderEpoch":8,"votedId":1,"votedDirectoryId":"dgq6giI-QAO5GJ6wZnbbKA",)"
+            R"("data_version":1,"muirCrc32c":2293318035})");
   EXPECT_EQ(format_quorum_state({Epoch{3}, NodeId{2}, std::nullopt}, 0, voters),
             R"({"clusterId":"","leaderId":2,"leaderEpoch":3,"votedId":-1,"appliedOffset":0,)"
-            R"("currentVoters":[{"voterId":1},{"voterId":2}],"data_version":0})");
+            R"("currentVoters":[{"voterId":1},{"voterId":2}],"data_version":0,"muirCrc32c":2495877945})");
+}
+
+TEST(QuorumStateFile, NoFlippedBitChangesTheEpochTheLeaderOrTheVote) {
+  for (const std::int16_t kraft_version : {std::int16_t{0}, std::int16_t{1}}) {
+    const std::string text =
+        format_quorum_state({Epoch{1000002}, NodeId{5}, ReplicaKey{NodeId{1}, kDirectory}}, kraft_version, {});
+    const auto intact = parse_quorum_state(text);
+    ASSERT_TRUE(intact);
+    for (std::size_t bit = 0; bit < 8 * text.size(); ++bit) {
+      std::string damaged = text;
+      damaged[bit / 8] = static_cast<char>(damaged[bit / 8] ^ (1 << bit % 8));
+      const auto election = parse_quorum_state(damaged);
+      EXPECT_TRUE(!election || *election == *intact) << damaged;
+    }
+  }
 }
 
 TEST(QuorumStateFile, RefusesWhatItDoesNotUnderstand) {
