@@ -16,6 +16,9 @@ namespace {
 // The last offset and the leader epoch of a batch.  Compaction changes neither.
 using BatchName = std::pair<Offset, Epoch>;
 
+// The wrong base offsets, each with the checksum of its batch.
+std::set<std::pair<Offset, std::uint32_t>> damaged_offsets;
+
 struct ExaminedPartition {
   std::string topic;
   TopicPartition key;
@@ -59,7 +62,8 @@ std::set<BatchName> intact_batches_in(const Inode& directory, Offset start, Offs
     if (!end) end = std::min(start, Offset{std::stoll(name)});
     for (ByteView rest = as_bytes(file->contents.cached()); !rest.empty();) {
       const auto batch = wire::BatchView::parse(rest);
-      const bool is_intact = batch && batch->crc_is_valid();
+      const bool is_intact =
+          batch && batch->crc_is_valid() && !damaged_offsets.contains({batch->base_offset(), batch->crc()});
       rest = rest.subspan(is_intact ? batch->size_bytes() : 1);
       follows_damage |=
           !is_intact || batch->base_offset() < *end || (!may_skip_offsets && batch->base_offset() != *end);
@@ -100,6 +104,16 @@ Backup back_up(const Cluster& cluster, const Node& node) {
   Backup backup = disks_of(cluster, node);
   for (auto& [name, root] : backup) root = copy_of(*root);
   return backup;
+}
+
+void note_damaged_offsets(std::string_view before, std::string_view after) {
+  for (std::size_t position = 0; position < after.size(); ++position) {
+    if (before.substr(position, sizeof(Offset)) == after.substr(position, sizeof(Offset))) continue;
+    const auto batch = wire::BatchView::parse(as_bytes(after.substr(position)));
+    if (!batch || !batch->crc_is_valid()) continue;
+    damaged_offsets.emplace(batch->base_offset(), batch->crc());
+    note_in_timeline(fmt::format("the batch at byte {} now has the offset {}", position, batch->base_offset().value));
+  }
 }
 
 // An uncommitted batch counts too if a later one stays, because it may be committed with that one.

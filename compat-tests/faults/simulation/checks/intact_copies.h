@@ -2,6 +2,7 @@
 
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "compat-tests/faults/simulation/cluster/cluster.h"
@@ -13,6 +14,10 @@ inline constexpr const char* kMetadataDirectory = "__cluster_metadata-0";
 // The root directories of a machine's own disks, by their names.
 using Backup = std::map<std::string, InodePtr>;
 Backup back_up(const Cluster& cluster, const Node& node);
+
+// Remembers the batches of a segment whose base offset a fault has overwritten.  Their checksum is still valid, so they
+// would pass for a copy of the batch at that offset.
+void note_damaged_offsets(std::string_view before, std::string_view after);
 
 // Knows from the files which replicas have each batch intact.  It is created before a fault changes the disks of a
 // stopped node.

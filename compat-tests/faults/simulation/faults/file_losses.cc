@@ -60,10 +60,12 @@ class FileDamage {
     fault_.begin(fmt::format("{} in {}/{} at byte {} of {}", kind, disk, path, position, contents.cached().size()));
     if (breaks_checksum && is_in_leader_epoch(contents.cached(), position))
       fault_.cluster.partitions_with_damaged_epochs.insert(path.substr(0, path.find('/')));
+    const std::string before(contents.cached());
     if (kind == "flip") contents.flip_bit(position, fault_.random.between(0, 7));
     if (kind == "cut") contents.resize(position);
     if (kind == "zeros")
       contents.write(position, std::string(std::min<std::size_t>(512, contents.cached().size() - position), '\0'));
+    if (breaks_checksum) note_damaged_offsets(before, contents.cached());
     contents.store(contents.unsynced_changes());
   }
 
