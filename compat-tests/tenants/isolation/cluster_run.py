@@ -105,6 +105,8 @@ class ClusterRun:
         for listener in ("FIRST", "SECOND"):  # A broker closes the connections of a tenant that it has not loaded yet.
             with contextlib.closing(Client(self.deployment.address(listener))) as client:
                 client.until(lambda response: response.brokers, "Metadata", 12, topics=[])
+        if "__muir_tenants" in self.stored_topics():  # Such a broker creates this topic in the background.
+            self._quiet.until(lambda response: "__muir_usage" in {one.name for one in response.topics}, "Metadata", topics=None)
         self._register_fenced_broker()
 
     def _register_fenced_broker(self) -> None:
