@@ -230,13 +230,9 @@ void describe(const wire::IncrementalAlterConfigsRequest& request,
       changes.add("Link", only->resource_name, response.responses.front().error_code, std::string(first_key));
     return;
   }
-  if (only->resource_type == kConnectionResourceType) {
-    const Outcome outcome = response.responses.empty() ? Outcome() : response.responses.front().error_code;
-    return changes.add("Connections", "close", outcome, settings_in(only->configs, only->resource_type, outcome));
-  }
   if (only->resource_type == kConnectionResourceType) {  // The result has another name than the resource.
     const Outcome outcome = response.responses.empty() ? Outcome() : response.responses.front().error_code;
-    return changes.add("Connections", "", outcome, settings_in(only->configs, only->resource_type, outcome));
+    return changes.add("Connections", "close", outcome, settings_in(only->configs, only->resource_type, outcome));
   }
   if (only->resource_type != kTenantResourceType) return describe_settings(request, response, changes);
   if (first_key == kDelegationKeys.front()) return;
