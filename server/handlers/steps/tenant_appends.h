@@ -13,8 +13,7 @@ namespace muir::server {
 
 inline constexpr std::string_view kNoRoomForProducers =
     "This cluster has reached its limit max.state.bytes, and none of its producers is idle. Use fewer producers, "
-    "delete "
-    "unused groups, or ask for a higher limit.";
+    "delete unused groups, or ask for a higher limit.";
 
 // Returns whether `records` are from an idempotent producer for which the log has no state.
 bool has_new_producer(const storage::Log& log, ByteView records);
