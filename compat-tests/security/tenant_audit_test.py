@@ -133,6 +133,12 @@ class TenantAudit(unittest.TestCase):
         (file,) = (folder / "audit").glob("far.*.log")
         self.assertIn("Denied operation = CREATE from host = 192.0.2.7 on resource = Topic:LITERAL:refused ", file.read_text())
 
+    def test_a_directory_that_was_moved_away_is_created_again(self) -> None:
+        file = self.create("moved")
+        file.parent.rename(file.parent.with_name("moved-audit"))
+        self.logged_in("moved", "admin")
+        self.lines_until(file, "User:admin")
+
     def test_deletion_removes_the_file_and_a_successor_begins_a_new_one(self) -> None:
         file, neighbour = self.create("brief"), self.create("brief-2")
         for name, path in (("brief", file), ("brief-2", neighbour)):

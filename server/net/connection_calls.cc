@@ -17,6 +17,7 @@
 #include "server/request/throttle.h"
 #include "server/tenancy/quota/client_quota_manager.h"
 #include "server/tenancy/quota/tenant_budget.h"
+#include "server/tenancy/tenant/tenant_cache.h"
 #include "wire/base/java_integer.h"
 #include "wire/codec/reader.h"
 #include "wire/codec/utf8.h"
@@ -141,6 +142,11 @@ Task<ApiError> run_connection_call(RequestContext& ctx, ConnectionCall& one, con
     }
   }
   if (budget) budget->charge(one.time, services.clock.now());
+  const TenantSet* const tenants = services.tenants != nullptr ? services.tenants->current() : nullptr;
+  if (one.tenant && one.count == 0 && tenants != nullptr && tenants->find(*one.tenant) == nullptr) {
+    const std::string name = wire::replace_invalid_utf8(one.tenant->substr(0, kListedTextBytesMax));
+    co_return ApiError(ErrorCode::RESOURCE_NOT_FOUND, fmt::format("The tenant {} does not exist.", name));
+  }
   co_return ApiError();
 }
 

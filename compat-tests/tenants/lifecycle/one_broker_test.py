@@ -65,7 +65,9 @@ class Commands(WithBroker):
         host = self.start(**{"muir.tenant.acme.listeners": "ONE", "muir.tenant.acme.max.topics": "1"})
         cluster_id = self.client("ONE").must("Metadata", topics=[]).cluster_id
         self.assertIsNone(self.client("TWO").call("Metadata", 12, topics=[]), "a listener without a tenant")
-        host.tenant("alter", "acme", "--set", "weight=3")
+        self.assertEqual(host.try_tenant("alter", "acme", "--set", "weight=3").stderr, "")
+        self.assertIn("sets muir.tenant.acme.max.topics from its file", host.try_tenant("alter", "acme", "--set", "max.topics=9").stderr)
+        self.assertIn("creates this tenant again", host.try_tenant("delete", "acme").stderr)
         host.broker.stop()
         host.broker.settings["muir.tenant.acme.max.topics"] = "2"
         host.broker.start()

@@ -236,6 +236,10 @@ class Removal(unittest.TestCase):
             self.assertEqual([site.connect(node, "MUTUAL", "revoking", self.tls(name)).cluster_id() is None
                               for name in ("below", "spared")], [True, False])
         self.assertIn("CN=branch expired on 2020-02-01", site.api.get("tenants/revoking")["problem"])
+        with self.assertRaisesRegex(AssertionError, "CN=root is older than the current one"):
+            site.change("revoking", {"ssl.crl": self.revoking(is_expired=True)})
+        site.change("revoking", {"ssl.crl": self.revoking(is_expired=True) + self.revoking("spared")})
+        self.assertNotIn("no effect", site.api.get("tenants/revoking")["settings"].get("warning", ""))
         with self.assertRaisesRegex(AssertionError, "ssl.crl of a tenant needs ssl.truststore.certificates"):
             site.change("revoking", {"ssl.truststore.certificates": None})
 
@@ -329,6 +333,8 @@ class Removal(unittest.TestCase):
                                      (["close", "--tenant", "hidden", *bob], "Only the operator"),
                                      (["list", *site.as_user("listed", "alice", node=nodes[0])], "DESCRIBE_CONFIGS"),
                                      (["close", "--user", "bob", *site.as_user("listed", "alice", node=nodes[0])], "ALTER"),
+                                     (["list", "--tenant", "lsted", *operator], "The tenant lsted does not exist"),
+                                     (["close", "--tenant", "lsted", *operator], "The tenant lsted does not exist"),
                                      (["close", *operator], "Name the user or the tenant"),
                                      (["list", "--limit", "10001", *operator], "from 1 to 10000")):
                 done = run_muir("connection", *arguments)
@@ -338,6 +344,8 @@ class Removal(unittest.TestCase):
             self.assertNotIn("NONE",
                              [one.error_code for one in call_once(alice[0], "IncrementalAlterConfigs", 1, resources=mixed).responses])
             self.assertEqual(muir_json("connection", "close", "--user", "alice", *operator), {"closed": 0})
+            for verb in ("list", "close"):
+                self.assertIn("needs --tenant", muir("connection", verb, "--user", "alice", *operator))
             self.assert_served(*alice)
             self.assertEqual(muir_json("connection", "close", "--user", "alice", *bob), {"closed": 2})
             self.await_end(*alice)

@@ -100,6 +100,19 @@ class Protections(unittest.TestCase):
         for _ in range(2):
             self.assertFalse(self.change("PUT", "strict", dict.fromkeys(security)).keys() & security.keys())
 
+    def test_mistakes_in_security_settings_are_named(self) -> None:
+        def errors_of(*arguments: str) -> str:
+            return self.host.try_tenant("alter", "hurried", *arguments).stderr
+
+        maker = CertificateMaker(self.node.directory / "hurried")
+        maker.make("ca", "/CN=ca", extensions=[AUTHORITY])
+        self.host.create("hurried")
+        self.assertIn("CAs have no effect", errors_of("--set-file", f"ssl.truststore.certificates={maker.path('ca')}"))
+        self.assertNotIn("CAs have no effect", errors_of("--set", "ssl.client.auth=required"))
+        self.assertIn("networks is given twice", errors_of("--set", "networks=192.0.2.0/24", "--set", "networks=127.0.0.0/8"))
+        self.assertEqual(errors_of("--set-file", f"super.users={maker.path('ca', 'key')}"),
+                         "muir tenant: Invalid value for super.users: it contains a private key\n")
+
     def test_a_change_can_be_repeated(self) -> None:
         settings = {"max.topics": "5", "topic.retention.ms": "1000", "topic.max.segment.ms": "5", "networks": "127.0.0.0/8"}
         self.change("PUT", "again", settings)

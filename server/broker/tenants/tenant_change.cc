@@ -15,6 +15,7 @@
 #include "server/tenancy/tenant/encryption_check.h"
 #include "server/tenancy/tenant/key_statuses.h"
 #include "server/tenancy/tenant/owned_topics.h"
+#include "server/tenancy/tenant/tenant_certificates.h"
 #include "server/tenancy/tenant/tenant_security.h"
 
 namespace muir::server {
@@ -67,6 +68,17 @@ ConfigResult<> check_changed_security(const TenantChange& change, const TenantSe
   const auto is_of_security = [](const auto& setting) { return TenantSecurity::has_key(setting.first); };
   if (!settings.security || std::ranges::none_of(change.settings, is_of_security)) return {};
   return settings.security->check();
+}
+
+ConfigResult<> check_revocations_stay(const ConfigMap& before, const ConfigMap& after) {
+  const auto old = before.find("ssl.crl"), wanted = after.find("ssl.crl");
+  if (old == before.end() || wanted == after.end() || old->second == wanted->second) return {};
+  const std::string issuer = issuer_of_older_list(old->second, wanted->second);
+  if (issuer.empty()) return {};
+  return invalid_config(
+      fmt::format("Invalid value for ssl.crl: the revocation list of {} is older than the current one, so revoked "
+                  "certificates could become valid again. Use a newer list, or unset the key first",
+                  issuer));
 }
 
 ConfigResult<ConfigMap> changed_settings(const TenantChange& change, ConfigMap settings) {
@@ -180,6 +192,7 @@ ConfigResult<TenantRecords> decide_tenant_change(const TenantChange& change, con
   if (checked && !is_deleted) checked = check_default_replicas(change, entry, *settings, cluster);
   if (checked && !is_deleted) checked = check_among_others(*settings, table);
   if (checked && !is_deleted) checked = check_changed_security(change, *settings);
+  if (checked && !is_deleted) checked = check_revocations_stay(before, *after);
   if (checked && entry == nullptr) checked = check_new(*settings, cluster, broker);
   // Users of a former tenant of this name must not get into the new one.
   TenantRecords records = entry == nullptr ? table.removal_of(change.name) : TenantRecords();

@@ -14,6 +14,9 @@ struct ConnectionOptions {
   std::int32_t limit = kListedConnectionsDefault;
 };
 
+constexpr const char* kNoConnectionMatches =
+    "No connection matches. --user takes a name without User:, and the operator needs --tenant for a tenant's user.";
+
 void show_connections(const boost::json::value& result, Report& report) {
   const auto& connections = result.at("connections");
   report.add_table(connections, {{"TENANT", "tenant"},
@@ -28,12 +31,14 @@ void show_connections(const boost::json::value& result, Report& report) {
                                  {"IDLE (s)", "idle_seconds"}});
   if (const auto shown = std::ssize(connections.as_array()); shown < result.at("total").as_int64())
     report.add_sentence(fmt::format("These are {} of {} connections.", shown, cell_text(result.at("total"))));
+  if (connections.as_array().empty()) report.add_sentence(kNoConnectionMatches);
 }
 
 void show_closed_connections(const boost::json::value& result, Report& report) {
   report.add_sentence(
       fmt::format("Closed connections: {}. Their clients can connect again while they have a credential.",
                   cell_text(result.at("closed"))));
+  if (result.at("closed").as_int64() == 0) report.add_sentence(kNoConnectionMatches);
 }
 
 }  // namespace

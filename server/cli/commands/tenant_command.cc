@@ -63,11 +63,24 @@ bool changes_address(const Changes::value_type& change) {
   return change.first == "server.names" || change.first == "advertised.host" || change.first.starts_with("ssl.");
 }
 
-void print_findings(TenantClient& client, const std::string& name) {
+std::vector<std::string> keys_in_brokers_file(const ConfigMap& description) {
+  const auto found = description.find("broker.file.keys");
+  return found == description.end() ? std::vector<std::string>() : split_list(found->second);
+}
+
+void print_findings(TenantClient& client, const std::string& name, const Changes& changes) {
   const auto keys = client.describe_existing(name);
+  if (!keys) return;
   for (const char* const kind : {"problem", "warning"})
-    if (keys && keys->contains(kind))
+    if (keys->contains(kind) && std::ranges::any_of(changes, changes_address))
       fmt::print(stderr, "muir tenant: {}: {}\n", kind, escape_controls(keys->at(kind)));
+  for (const std::string& key : keys_in_brokers_file(*keys)) {
+    if (std::ranges::count(changes, key, &Changes::value_type::first) == 0) continue;
+    fmt::print(stderr,
+               "muir tenant: warning: the next start of the broker sets muir.tenant.{}.{} from its file again. Change "
+               "the files of all brokers too\n",
+               name, escape_controls(key));
+  }
 }
 
 void print_period(const json::object& period) {
@@ -213,6 +226,9 @@ ClientResult<> TenantCommand::Options::add_settings(Changes& changes) const {
       if (key == "state") return wrong_tenant_option("Use suspend, resume or delete to change the state");
       const auto value = is_file ? setting_in_file(text) : ClientResult<std::string>(text);
       if (!value) return value.error();
+      if (std::ranges::count(changes, key, &Changes::value_type::first) > 0)
+        fmt::print(stderr, "muir tenant: warning: {} is given twice, and only one value applies\n",
+                   escape_controls(key));
       changes.emplace_back(key, *value);
     }
   }
@@ -252,7 +268,7 @@ ClientResult<> TenantCommand::Options::change(Changes changes, std::string_view 
     return {};
   }
   fmt::print("{} the tenant {}.\n", done, name);
-  if (std::ranges::any_of(changes, changes_address)) print_findings(*client, name);
+  print_findings(*client, name, changes);
   return {};
 }
 
@@ -269,6 +285,12 @@ ClientResult<> TenantCommand::Options::remove() const {
   if (!client) return client.error();
   auto last = client->describe_existing(name);
   if (!last) return last.error();
+  if (!keys_in_brokers_file(*last).empty()) {
+    fmt::print(stderr,
+               "muir tenant: warning: the next start of the broker creates this tenant again. Remove muir.tenant.{}.* "
+               "from the files of all brokers\n",
+               name);
+  }
   if (!is_confirmed) {
     return wrong_tenant_option(fmt::format("This would remove {} topics with {} bytes for good. Add --yes to do it",
                                            (*last)["usage.topics"], (*last)["usage.stored.bytes"]));

@@ -13,6 +13,7 @@
 #include "server/handlers/steps/tenant_delegation.h"
 #include "server/kraft/channel/node_services.h"
 #include "server/metadata/internal_topics.h"
+#include "server/tenancy/tenant/tenant_security.h"
 #include "wire/codec/base64.h"
 #include "wire/schema/describe_configs_request.h"
 #include "wire/schema/describe_configs_response.h"
@@ -48,6 +49,30 @@ ConfigMap find_tenants(std::string_view wanted, const TenantTable& table, const 
   return found;
 }
 
+// As in Kafka, a listener with SASL asks for certificates only by a key with its own prefix.
+bool has_unused_authorities(const BrokerConfig& broker, const TenantSettings& settings) {
+  const TenantSecurity* const security = settings.security.get();
+  if (security == nullptr || security->authorities_digest().empty() || security->keys().contains("ssl.client.auth"))
+    return false;
+  const auto listeners = settings.listeners.empty() ? tenant_listeners(broker) : settings.listeners;
+  return std::ranges::none_of(broker.broker_listeners, [&](const Endpoint& endpoint) {
+    if (!speaks_tls(endpoint.security_protocol) || std::ranges::count(listeners, endpoint.listener_name) == 0)
+      return false;
+    const auto own =
+        broker.given().find(fmt::format("listener.name.{}.ssl.client.auth", to_lower(endpoint.listener_name)));
+    return !speaks_sasl(endpoint.security_protocol) || (own != broker.given().end() && own->second != "none");
+  });
+}
+
+void add_keys_of_file(const BrokerConfig& broker, std::string_view name, ConfigMap& keys) {
+  const std::string prefix = fmt::format("muir.tenant.{}.", name);
+  const ConfigMap& file = broker.given();
+  std::vector<std::string> found;
+  for (auto at = file.lower_bound(prefix); at != file.end() && at->first.starts_with(prefix); ++at)
+    found.push_back(at->first.substr(prefix.size()));
+  if (!found.empty()) keys["broker.file.keys"] = join(found, ",");
+}
+
 void add_addresses(const Services& services, const Tenant& tenant, ConfigMap& keys) {
   const auto found = TenantAddresses::check(tenant, tenant_endpoints(services), services.clock.wall_ms());
   keys["broker.all.hosts"] = join(found.hosts, ",");
@@ -55,6 +80,12 @@ void add_addresses(const Services& services, const Tenant& tenant, ConfigMap& ke
   if (!found.next_host.empty()) keys["broker.next.host"] = found.next_host;
   if (!found.problem.empty()) keys["problem"] += (keys["problem"].empty() ? "" : "; ") + found.problem;
   if (!found.warning.empty()) keys["warning"] = found.warning;
+  if (has_unused_authorities(services.config, tenant.settings())) {
+    keys["warning"] += found.warning.empty() ? "" : "; ";
+    keys["warning"] +=
+        "the tenant's CAs have no effect, because no listener asks its clients for a certificate: set "
+        "ssl.client.auth=required";
+  }
 }
 
 Task<Description> describe_usage(TenantStore& store, std::string_view period_text) {
@@ -84,6 +115,7 @@ Task<Description> describe_at_home(Services& services, std::string name) {
   } else if (const TenantTable::Entry* const entry = store.table().find(name)) {
     description.keys = describe_tenant(name, *entry, *services.get<NodeServices>().publisher.published());
     if (entry->tenant && !entry->is_deleted()) add_addresses(services, *entry->tenant, description.keys);
+    add_keys_of_file(services.config, name, description.keys);
   } else {
     description.error = {ErrorCode::RESOURCE_NOT_FOUND, fmt::format("The tenant {} does not exist", name)};
   }

@@ -106,6 +106,8 @@ void TenantAuditFiles::write_queued() {
     batch.swap(queued_);
     queued_bytes_ = 0;
   }
+  std::error_code ignored;  // The writes below report it.
+  if (!batch.empty()) std::filesystem::create_directories(directory_, ignored);
   for (auto& [name, queue] : batch) {
     if (queue.dropped > 0)
       queue.lines += with_time(fmt::format("WARN Dropped audit log lines: too many at once count={}", queue.dropped));
@@ -134,7 +136,8 @@ Result<> TenantAuditFiles::remove(const Tenant& tenant) {
     if (at->path().filename().string().starts_with(name)) std::filesystem::remove(at->path(), error);
     if (error) break;
   }
-  if (error) return Error(error.value(), boost::system::system_category());
+  if (error && error != std::errc::no_such_file_or_directory)
+    return Error(error.value(), boost::system::system_category());
   return ok();
 }
 

@@ -1,11 +1,15 @@
 #include "server/tenancy/tenant/tenant_certificates.h"
 
 #include <algorithm>
+#include <ctime>
+#include <map>
 #include <span>
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 
+#include "auth/tls/distinguished_name.h"
 #include "auth/tls/pem.h"
 #include "auth/tls/subject_names.h"
 #include "auth/tls/tls_context.h"
@@ -63,8 +67,33 @@ bool CertificateNames::covers(std::string_view host) const {
 
 TenantCertificates TenantCertificates::read(std::string_view chain, std::string_view authorities) {
   const auto own = certificates_in_pem(chain);
-  return {CertificateNames(own.empty() ? "" : to_lower(join(auth::host_names(own.front().get()), ","))),
-          earliest_expiry(own), earliest_expiry(certificates_in_pem(authorities))};
+  TenantCertificates read{CertificateNames(), earliest_expiry(own), earliest_expiry(certificates_in_pem(authorities))};
+  if (own.empty()) return read;
+  X509* const server = own.front().get();
+  read.names = CertificateNames(to_lower(join(auth::host_names(server), ",")));
+  if (std::tm start{}; ::ASN1_TIME_to_tm(::X509_get0_notBefore(server), &start) == 1)
+    read.server_start = std::chrono::sys_seconds(std::chrono::seconds(::timegm(&start)));
+  read.is_for_servers = (::X509_get_extended_key_usage(server) & (XKU_SSL_SERVER | XKU_ANYEKU)) != 0;
+  ::ERR_clear_error();
+  return read;
+}
+
+std::string issuer_of_older_list(std::string_view before, std::string_view after) {
+  const auto old_lists = auth::read_pem_revocation_lists(before), new_lists = auth::read_pem_revocation_lists(after);
+  ::ERR_clear_error();
+  if (!old_lists || !new_lists) return {};
+  std::map<std::string, bool> are_all_older;
+  for (const auth::RevocationListPtr& list : *new_lists) {
+    for (const auth::RevocationListPtr& old : *old_lists) {
+      if (::X509_CRL_cmp(list.get(), old.get()) != 0) continue;  // It compares only the issuers.
+      const std::string issuer = auth::distinguished_name(::X509_CRL_get_issuer(list.get()));
+      are_all_older.try_emplace(issuer, true).first->second &=
+          ::ASN1_TIME_compare(::X509_CRL_get0_lastUpdate(list.get()), ::X509_CRL_get0_lastUpdate(old.get())) == -1;
+    }
+  }
+  for (const auto& [issuer, is_older] : are_all_older)
+    if (is_older) return issuer;
+  return {};
 }
 
 }  // namespace muir::server

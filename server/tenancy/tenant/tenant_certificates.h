@@ -41,6 +41,12 @@ struct TenantCertificates {
   CertificateNames names;
   Expiry server_expiry;
   Expiry authority_expiry;
+  std::chrono::sys_seconds server_start{};  // From when the server's own certificate is valid.
+  bool is_for_servers = true;               // By its extended key usage.
 };
+
+// Compares two texts with revocation lists.  Returns the name of a CA whose lists in `after` are all older than those
+// in `before`, or an empty text.
+std::string issuer_of_older_list(std::string_view before, std::string_view after);
 
 }  // namespace muir::server

@@ -84,7 +84,7 @@ ReadValue host_pattern(std::string& out) {
   return [&out](std::string_view value) -> std::string {
     out = to_lower(value);
     const std::string sample = host_of_node(out, 1);
-    return is_host_name(sample) ? "" : "Expected a host name, in which {node} stands for the id of a broker";
+    return is_host_name(sample) ? "" : "Expected a host name, in which {node} stands for the number of a broker";
   };
 }
 
@@ -167,6 +167,8 @@ ConfigResult<TenantSettings> TenantSettings::parse(std::string_view name, const 
       settings.secret = value;
     } else if (TenantSecurity::has_key(key)) {
       security_keys[key] = trim(value);
+    } else if (value.find("PRIVATE KEY-----") != std::string::npos) {  // The errors below show the value.
+      return invalid_config(fmt::format("Invalid value for {}: it contains a private key", key));
     } else if (TopicPolicy::has_key(key)) {
       policy_keys[key] = trim(value);
     } else if (key.starts_with(kTopicDefault)) {
