@@ -75,6 +75,9 @@ class MockToken:
     created_at: float = dataclasses.field(default_factory=time.time)
     ends_at: float = float("inf")
 
+    def has_policy(self, name: str) -> bool:
+        return name in self.role.get("token_policies", self.role.get("policies", []))
+
     def extend(self, text: str) -> tuple[int, Json]:
         lease = self.role.get("token_ttl") or self.role.get("period") or DEFAULT_LEASE
         lease = min(lease, round(self.created_at + self.role.get("token_max_ttl", DEFAULT_LEASE) - time.time()))
@@ -133,7 +136,7 @@ class MockServer(http.server.ThreadingHTTPServer):
                 return 403, {"errors": [INVALID_TOKEN]}
             case ["auth", *_] | ["sys", "leases", *_]:
                 return self.serve_auth(path[1:], token, body)
-            case ["transit", _, *_, name] if token != "root" and not name.startswith("muir-"):
+            case ["transit", _, *_, name] if token != "root" and not (name.startswith("muir-") and self.tokens[token].has_policy("muir")):
                 return 403, {"errors": ["1 error occurred:\n\t* permission denied\n\n"]}
             case ["transit", "keys", name] if method == "DELETE":
                 del self.keys[name]

@@ -97,13 +97,25 @@ class Logins(KeyTest):
         time.sleep(2)  # Several requests are denied meanwhile.
         self.assertEqual(self.count("Logged in to Vault"), logins)
 
+    def test_a_corrected_role_takes_effect(self) -> None:
+        self.write_secret(self.server.add_approle(self.tenant, self.tenant))
+        role = f"auth/{self.tenant}/role/{self.tenant}"
+        self.server.call(role, token_policies=["misspelled"])
+        self.start(self.login_settings("approle"))
+        eventually("the denial", lambda: self.count("permission denied"))
+        self.server.call(role, token_policies=["muir"])
+        self.wait_for("key.rotation.1=version 1")
+        self.write_and_read(self.topic)
+
     def test_a_wrong_secret_is_a_trouble_without_any_tenant(self) -> None:
         secret = self.server.add_approle(self.tenant, self.tenant, token_type="batch", token_ttl=LEASE)
         self.write_secret("a-wrong-secret")
         self.start(self.login_settings("approle"), has_tenant=False)
         self.wait_for_trouble(True)
-        self.write_secret(secret)
-        self.assertEqual(self.count("invalid role or secret ID"), 1)
+        eventually("a pause before Vault locks the role", lambda: self.count("trying again in 16 minutes"), pause=0.2)
+        self.write_secret("\ufeff" + secret + "\r")  # As Windows saves it.
+        self.secrets.append(secret)
+        self.assertEqual(self.count("invalid role or secret ID"), 2)  # With and without the pause.
         self.wait_for_trouble(False)
         eventually("a token that cannot be renewed is replaced", lambda: self.count("Logged in to Vault") >= 2, pause=0.2)
 

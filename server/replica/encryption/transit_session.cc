@@ -53,8 +53,11 @@ TransitResult<std::string> TransitSession::read_secret() const {
   const std::string& file = settings_.login ? settings_.login->secret_file : settings_.token_file;
   const auto text = read_named_file(file, settings_.timeout);
   if (!text) return session_failure(text.error().message);
-  if (!is_transit_secret(trim(*text))) return session_failure(fmt::format("the content of {} is not a token", file));
-  return std::string(trim(*text));
+  std::string_view secret = *text;
+  if (secret.starts_with("\xEF\xBB\xBF")) secret.remove_prefix(3);
+  secret = trim(secret);
+  if (!is_transit_secret(secret)) return session_failure(fmt::format("the content of {} is not a token", file));
+  return std::string(secret);
 }
 
 TransitResult<std::string> TransitSession::current_token(const std::stop_token& stop) {
@@ -65,7 +68,7 @@ TransitResult<std::string> TransitSession::current_token(const std::stop_token& 
   return session_failure(failure_.empty() ? "failed to log in: no response in time" : failure_);
 }
 
-// A renewal shows whether the token is invalid.  One that only lacks a permission is not replaced.
+// A renewal shows whether the token is invalid.  One that only lacks a permission is rarely replaced.
 TransitResult<std::string> TransitSession::token_after_denial(const std::string& denied, const std::stop_token& stop) {
   Lock lock(mutex_);
   if (token_ != denied) return token_;
@@ -106,7 +109,7 @@ void TransitSession::refresh_until_stopped(const std::stop_token& stop) {
     }
     const bool is_due = is_wanted || SteadyClock::now() >= lease_.due_at;
     if (is_due) {
-      const auto done = refresh(stop);
+      const auto done = refresh(is_wanted, stop);
       if (stop.stop_requested()) return;
       if (done) failures.reset();
       if (!done) lease_.due_at = SteadyClock::now() + failures.next();
@@ -122,7 +125,7 @@ void TransitSession::refresh_until_stopped(const std::stop_token& stop) {
   }
 }
 
-TransitResult<void> TransitSession::refresh(const std::stop_token& stop) {
+TransitResult<void> TransitSession::refresh(bool is_denied, const std::stop_token& stop) {
   if (!settings_.login) return renew_from_file(stop);
   if (token_.empty()) return log_in(stop);
   const auto renewed = send(settings_.renewal_url, token_, "{}", stop);
@@ -130,6 +133,9 @@ TransitResult<void> TransitSession::refresh(const std::stop_token& stop) {
     return session_failure("failed to renew the token: " + renewed.error().message);
   // The lease becomes shorter as the token nears its maximum lifetime.
   if (!renewed || renewed->lease * 4 < lease_.length * 3) return log_in(stop);
+  if (!is_denied) lease_.replacements.reset();
+  // A token keeps the policies that its role had at the login, so only a new one benefits from a corrected role.
+  if (is_denied && SteadyClock::now() >= lease_.next_replacement) return log_in(stop);
   lease_.due_at = renewal_time(renewed->lease);
   return {};
 }
@@ -157,11 +163,19 @@ TransitResult<void> TransitSession::log_in(const std::stop_token& stop) {
   if (response && response->token.empty()) response = session_failure("the response has no token");
   if (!response) {
     lease_.rejection = fmt::format("failed to log in at {}: {}", login.url, response.error().message);
-    if (response.error().kind != TransitError::Kind::failed)
-      lease_.next_login = SteadyClock::now() + lease_.rejections.next();
+    const TransitError::Kind kind = response.error().kind;
+    if (kind != TransitError::Kind::failed) lease_.next_login = SteadyClock::now() + lease_.rejections.next();
+    if (kind == TransitError::Kind::rejected && login.secret_field == "secret_id" &&
+        ++lease_.wrong_secrets >= kQuickWrongSecretsMax) {
+      lease_.next_login = SteadyClock::now() + kWrongSecretPause;
+      lease_.rejection +=
+          fmt::format("; trying again in {} minutes, or when {} changes", kWrongSecretPause.count(), login.secret_file);
+    }
     return session_failure(lease_.rejection);
   }
   lease_.rejections.reset();
+  lease_.wrong_secrets = 0;
+  lease_.next_replacement = SteadyClock::now() + lease_.replacements.next();
   lease_.length = response->lease;
   lease_.due_at = renewal_time(response->lease);
   log_info("Logged in to Vault", field("url", login.url), field("lease_seconds", response->lease.count()));

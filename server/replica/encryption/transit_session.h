@@ -23,6 +23,9 @@ class TransitSession {
   static constexpr std::chrono::milliseconds kRefreshPauseMin{500};
   static constexpr std::chrono::seconds kCheckInterval{5};  // For the file, and for a server that fails.
   static constexpr std::chrono::minutes kRejectedPauseMax{5};
+  // By default, Vault locks an AppRole after five wrong secret ids, and forgets them after 15 minutes without another.
+  static constexpr int kQuickWrongSecretsMax = 3;
+  static constexpr std::chrono::minutes kWrongSecretPause{16};
 
   // `settings` outlive this object.
   explicit TransitSession(const TransitSettings& settings);
@@ -46,6 +49,9 @@ class TransitSession {
     Backoff rejections{std::chrono::seconds(1), kRejectedPauseMax};
     SteadyClock::time_point next_login{};
     std::string rejection;
+    int wrong_secrets = 0;  // Since the last login.
+    Backoff replacements{std::chrono::seconds(15), std::chrono::hours(1)};
+    SteadyClock::time_point next_replacement{};  // Of a valid token that is denied.
   };
 
   TransitResult<std::string> read_secret() const;
@@ -56,7 +62,7 @@ class TransitSession {
 
   void refresh_until_stopped(const std::stop_token& stop);
   // These three set lease_.due_at after a success.
-  TransitResult<void> refresh(const std::stop_token& stop);
+  TransitResult<void> refresh(bool is_denied, const std::stop_token& stop);
   TransitResult<void> renew_from_file(const std::stop_token& stop);
   TransitResult<void> log_in(const std::stop_token& stop);
   void publish(const std::string& failure);
