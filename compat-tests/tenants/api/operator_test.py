@@ -157,7 +157,8 @@ class Operator(unittest.TestCase):
     def test_a_private_key_comes_from_a_file_and_stays_hidden(self) -> None:
         maker = CertificateMaker(self.node.directory)
         maker.make("own", "/CN=own.test")
-        self.host.tenant("create", "own", "--set", "server.names=own.test", "--set-file", f"ssl.keystore.key={maker.path('own', 'key')}",
+        self.host.tenant("create", "own", "--set", "server.names=own.test", "--set", "advertised.host=own.test",
+                         "--set-file", f"ssl.keystore.key={maker.path('own', 'key')}",
                          "--set-file", f"ssl.keystore.certificate.chain={maker.path('own')}")
         self.assertEqual(self.host.describe("own")["ssl.keystore.certificate.chain"].split(), maker.path("own").read_text().split())
         tenant = self.api.get("tenants/own")

@@ -47,6 +47,17 @@ class Addresses(unittest.TestCase):
         identity.certificate = self.folder / "expired.crt"
         return identity
 
+    def future(self) -> Identity:
+        identity = self.certificate("future", "*.kafka.test")
+        index, config = self.folder / "index", self.folder / "ca.cnf"
+        index.touch()
+        config.write_text(f"[ca]\ndefault_ca=ca\ndatabase={index}\nnew_certs_dir={self.folder}\nrand_serial=yes\ndefault_md=sha256\n"
+                          "policy=any\n[any]\ncommonName=supplied\n")
+        run("openssl", "ca", "-batch", "-notext", "-config", config, "-selfsign", "-keyfile", identity.key,
+            "-in", identity.key.with_suffix(".csr"), "-startdate", "20900101000000Z", "-enddate", "20910101000000Z",
+            "-out", identity.certificate)
+        return identity
+
     def await_troubles(self, host: Host, wanted: set[str]) -> None:
         def named() -> set[str]:
             done = subprocess.run([muir_program(), "cluster", "health", "-b", host.broker.address, "-o", "json"],
@@ -72,7 +83,13 @@ class Addresses(unittest.TestCase):
         first.create("deep", "server.names=a.deep.kafka.test", "advertised.host={node}-deep.kafka.test")
         first.create("nameless", "server.names=nameless.kafka.test", *own(self.certificate("any", "*.kafka.test")))
         first.create("ended", *hosted("ended"), *own(self.expired()))
-        self.await_troubles(first, {"deep", "ended"})
+        self.await_troubles(first, {"deep", "ended", "nameless"})
+        client_only = self.authority.issue("client", "/CN=client",
+                                           extensions=["subjectAltName=DNS:*.kafka.test", "extendedKeyUsage=clientAuth"])
+        for identity, words in ((client_only, "lacks the extended key usage serverAuth"), (self.future(), "is not valid yet")):
+            changed = first.try_tenant("alter", "nameless", *(f"--set={one}" for one in own(identity)))
+            self.assertIn(f"the tenant's certificate {words}", changed.stderr)
+        first.tenant("alter", "nameless", *(f"--set={one}" for one in own(wide)))
         self.assertEqual(scrape(port).value(EXPIRY, tenant="ended", use="server"), expiry_of(self.folder / "expired.crt"))
         self.assertEqual(scrape(port).value(EXPIRY, tenant="plain", use="ca"), expiry_of(self.authority.certificate))
 

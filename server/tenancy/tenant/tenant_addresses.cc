@@ -64,14 +64,20 @@ class HostCheck {
 
   void check_advertised_host() {
     if (settings_.server_names.empty() || !settings_.advertised_host.empty()) return;
+    const auto keeps_tenant = [this](const TenantEndpoint* one) {
+      return std::ranges::count(settings_.server_names, one->host) > 0;
+    };
+    const bool needs_name = settings_.listeners.empty() && settings_.principals.empty();
     if (by_broker_.size() > 1)
       problems_.emplace_back("server.names needs advertised.host, because the cluster has several brokers");
+    else if (needs_name && !by_broker_.empty() && std::ranges::none_of(by_broker_.begin()->second, keeps_tenant))
+      problems_.emplace_back("server.names needs advertised.host, because the broker advertises another name");
     else
       warnings_.emplace_back("server.names needs advertised.host before a second broker is added");
   }
 
   // One of several CAs may have expired without harm.
-  void check_expiry(std::int64_t now_ms) {
+  void check_validity(std::int64_t now_ms) {
     if (own_ == nullptr) return;
     const std::chrono::sys_time now{std::chrono::milliseconds(now_ms)};
     const auto ends_soon = [now](auto expiry) { return expiry && *expiry < now + TenantAddresses::kExpiryNotice; };
@@ -79,6 +85,11 @@ class HostCheck {
       problems_.emplace_back("the tenant's certificate has expired");
     else if (ends_soon(own_->server_expiry))
       warnings_.emplace_back("the tenant's certificate expires within two weeks");
+    constexpr std::chrono::minutes kClockDifferenceMax{5};
+    if (own_->server_start > now + kClockDifferenceMax)
+      problems_.emplace_back("the tenant's certificate is not valid yet");
+    if (!own_->is_for_servers)
+      problems_.emplace_back("the tenant's certificate lacks the extended key usage serverAuth");
     if (ends_soon(own_->authority_expiry)) warnings_.emplace_back("a CA of the tenant has less than two weeks left");
   }
 
@@ -114,7 +125,7 @@ TenantAddresses TenantAddresses::check(const Tenant& tenant, const TenantEndpoin
   HostCheck check(tenant.settings(), endpoints);
   check.check_hosts(tenant.nodes().last_number() + 1, result);
   check.check_advertised_host();
-  check.check_expiry(now_ms);
+  check.check_validity(now_ms);
   result.problem = check.problem();
   result.warning = check.warning();
   return result;
