@@ -127,6 +127,8 @@ class OneBroker(unittest.TestCase):
             self.assertEqual((status, words in result["error"]), (400, True), result)
         early = self.api.get("usage", **{"from": "2020-01-01", "to": "2020-02-01T00:00:00+01:00"})
         self.assertEqual((early["tenants"], "begins later" in early["warnings"][0]), ([], True))
+        self.assertEqual(self.api.get("usage", **{"from": "2020-01-01", "to": "2020-02-01T00:00:00 01:00"}), early)  # An unescaped plus.
+        self.assertEqual(self.api.get("usage", tenant="acmee")["warnings"], ["The history has no tenant of this name in the period."])
         with contextlib.closing(self.host.client()) as staff:
             self.assertEqual(errors_in(staff.call("Produce", 9, **produce("__muir_usage"))), {"INVALID_TOPIC_EXCEPTION"})
             self.assertEqual(errors_in(staff.call("DeleteTopics", 5, topic_names=["__muir_usage"])), {"POLICY_VIOLATION"})

@@ -27,7 +27,12 @@ ClientResult<std::int64_t> time_of_period(std::string_view name, const std::opti
   constexpr std::int64_t kTimeMin = 100'000'000'000;  // A smaller number is a year, or counts seconds.
   if (!text) return absent;
   const bool is_date = text->find('-') != std::string::npos && text->find('T') == std::string::npos;
-  const auto time = parse_time(is_date ? *text + "T00:00:00" : *text);
+  std::string whole = is_date ? *text + "T00:00:00" : *text;
+  // A URL turns the plus of a time zone into a space.
+  if (const std::size_t space = whole.find(' ');
+      space != std::string::npos && whole.find_first_of("+-Z", space) == std::string::npos)
+    whole[space] = '+';
+  const auto time = parse_time(whole);
   if (time && (*time == 0 || *time >= kTimeMin)) return *time;
   return client_error(
       std::string(name) + " must be a time such as 2027-01-31 or 2027-01-31T23:00:00+01:00, or milliseconds since 1970",
@@ -111,6 +116,8 @@ ClientResult<json::object> usage_in_period(TenantClient& client, const UsageSele
     if (key.find('/') != std::string::npos) tenants.push_back(used_by_tenant(key, figures));
   if (selection.from && tenant_figure(keys["from"]) != *from)
     warnings.emplace_back("The history begins later than the period, so earlier usage is missing.");
+  if (selection.tenant && tenants.empty())
+    warnings.emplace_back("The history has no tenant of this name in the period.");
   return json::object{{"from", tenant_figure(keys["from"])},
                       {"to", tenant_figure(keys["to"])},
                       {"is_final", keys["is_final"] == "true"},
