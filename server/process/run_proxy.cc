@@ -13,6 +13,7 @@
 #include "server/proxy/proxy_file.h"
 #include "server/runtime/log.h"
 #include "server/runtime/stop_signals.h"
+#include "server/runtime/troubles.h"
 
 namespace muir::server {
 namespace {
@@ -38,6 +39,7 @@ class Reloader {
     has_changed_ = false;
     auto settings = file_.load(&proxy_.settings());
     const ConfigResult<> applied = settings ? proxy_.reload(std::move(*settings)) : ConfigResult<>(settings.error());
+    troubles().set(Job::unapplied_file, file_.path(), applied ? "" : applied.error().message);
     if (applied) return log_info("Reloaded the configuration", field("file", file_.path()));
     log_error("Failed to reload the configuration, and kept the old one", field("file", file_.path()),
               field("why", applied.error().message));

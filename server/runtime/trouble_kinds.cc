@@ -66,6 +66,8 @@ constexpr TroubleKind kTroubleKinds[] = {
      "Give the partition that the message names a leader and enough in-sync replicas.", seconds{10}, seconds{60}},
     {Job::transit_token, "transit-token", "This broker gets no keys from Vault after its token has expired.",
      "Check the server, and the role and secret in muir.encryption.transit.auth.*.", seconds{3}, seconds{0}},
+    {Job::unapplied_file, "unapplied-file", "The changes of a file do not apply, so removed users keep their access.",
+     "Correct the file that the message names."},
     {Job::usage_history, "usage-history", "Periods of usage do not become final, and deleted tenants are not removed.",
      "Give __muir_usage a leader and enough in-sync replicas.", seconds{10}, seconds{60}},
 };

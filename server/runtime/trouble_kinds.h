@@ -35,6 +35,7 @@ enum class Job : std::uint8_t {
   tiered_upload,
   transaction_markers,
   transit_token,
+  unapplied_file,
   usage_history,
 };
 

@@ -15,6 +15,7 @@ from typing import Any
 from harness import tiering
 from harness.broker_process import Broker, muir_program, new_cluster_id
 from harness.cluster.cluster import BOTH_ROLES, Cluster
+from harness.exposition import get
 from harness.freezing import freeze
 from harness.injection import Injection
 from harness.links import Linked
@@ -23,7 +24,9 @@ from harness.record_batch import record_batch
 from harness.s3_mock import METHODS, S3Mock
 from harness.schema_client import Client, errors_in
 from harness.security.authorization_server import AuthorizationServer, Request, Response
+from harness.security.certificates import Authority
 from harness.security.logins import OAUTH_LOGIN_HANDLER, OAUTH_MODULE, OAUTH_VALIDATOR
+from harness.security.revocation_list import revocation_list
 from harness.security.transit_server import TransitServer
 from harness.tenants.hosting import Host
 from harness.tiered_case import KEEPS_LOCAL, TieredCase
@@ -324,6 +327,26 @@ def advertised_host(play: Play) -> None:
     play.hosts[0].tenant("alter", "acme", "--set", "advertised.host={node}-acme.example.com")
 
 
+def users_file(play: Play) -> None:
+    file = play.folder / "admin-users"
+    file.write_text("ada=a-long-secret\n")
+    (broker,) = play.nodes(1, {"muir.admin.users.file": str(file)})
+    file.write_text("nonsense\n")
+    play.appear(broker, lambda: get(f"http://127.0.0.1:{broker.settings['muir.admin.listener']}/metrics"))
+    file.write_text("vera=a-long-secret\n")
+
+
+def revocation_file(play: Play) -> None:
+    authority, file = Authority(play.folder / "ca"), play.folder / "revoked.pem"
+    file.write_text(revocation_list(authority.certificate, is_expired=True))
+    broker = Broker(play.folder / "broker", "muir", listeners={"SSL": "SSL"}, settings={
+        **authority.server("broker").key_settings("PKCS12"), **authority.trust_settings("PEM"), "ssl.client.auth": "required",
+        "muir.ssl.crl.location": str(file), "muir.ssl.files.check.interval.ms": "1000"})
+    play.enterContext(broker)
+    play.appear(broker)
+    file.write_text(revocation_list(authority.certificate))
+
+
 def intact_replica(play: Play) -> None:
     first, second, third = play.nodes(3)
     lost, damaged = (play.topic(name).create(LOCAL, [[2, 3]]) for name in ("lost", "damaged"))
@@ -355,6 +378,8 @@ SCENARIOS = [
     Scenario(follower_write, {"replication", "full-disk"}, [FAILS]),
     Scenario(leader_of_system_topics, {"tenants", "tiered-metadata", "transaction-markers", "usage-history"}),
     Scenario(advertised_host, {"tenant-address"}, [FAILS]),
+    Scenario(users_file, {"unapplied-file"}, [FAILS]),
+    Scenario(revocation_file, {"revocation-list"}, [FAILS]),
     Scenario(intact_replica, {"log-gap", "damaged-records"}),
     Scenario(token_endpoint, {"oauth-token", "cruise-control"}),
     Scenario(jwks_endpoint, {"issuer-keys", "cruise-control"}),
@@ -372,4 +397,4 @@ SCENARIOS = [
     Scenario(wrapped_keys_file, {"key-rotation"}),
 ]
 # These are the errors of calls that have returned.  hanging_disk_test.py has calls that hang.
-CANNOT_HANG = ["full-disk", "log-dir", "tenant-address"]
+CANNOT_HANG = ["full-disk", "log-dir", "tenant-address", "unapplied-file", "revocation-list"]

@@ -233,6 +233,9 @@ class Removal(unittest.TestCase):
             for text, cause in self.bad_lists():
                 with self.assertRaisesRegex((AssertionError, ProxyRefusal), f"ssl.crl.*{cause}"):
                     site.change("revoking", {"ssl.crl": text}, node)
+            if node == "proxy":
+                eventually("the rejected file is a trouble", lambda: b'muir_troubles{kind="unapplied-file"} 1' in
+                           site.apis["proxy"].exchange("GET", "/metrics")[1])
             self.assertEqual([site.connect(node, "MUTUAL", "revoking", self.tls(name)).cluster_id() is None
                               for name in ("below", "spared")], [True, False])
         self.assertIn("CN=branch expired on 2020-02-01", site.api.get("tenants/revoking")["problem"])

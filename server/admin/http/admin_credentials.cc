@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "server/runtime/log.h"
+#include "server/runtime/troubles.h"
 #include "wire/base/read_file.h"
 
 namespace muir::server {
@@ -48,7 +49,9 @@ std::shared_ptr<const AdminCredentials::Loaded> AdminCredentials::get() {
   const auto warn = [](const ConfigError& error) {
     log_warn("Kept the old credentials of the admin listener", field("why", error.message));
   };
-  if (const auto loaded = load_users(next); !loaded && log_limiter_.admits(clock_.now())) warn(loaded.error());
+  const auto users = load_users(next);
+  troubles().set(Job::unapplied_file, users_file_, users ? "" : users.error().message);
+  if (!users && log_limiter_.admits(clock_.now())) warn(users.error());
   if (clock_.now() - tls_loaded_at_ >= kTlsAgeMax) {
     if (const auto loaded = load_tls(next); !loaded) warn(loaded.error());
     tls_loaded_at_ = clock_.now();
