@@ -2,6 +2,8 @@
 
 #include <optional>
 
+#include <fmt/format.h>
+
 #include "server/request/large_request.h"
 #include "server/request/requested_changes.h"
 #include "server/request/services.h"

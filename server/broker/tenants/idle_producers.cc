@@ -27,7 +27,9 @@ void IdleProducers::add(std::int64_t idle_ms) {
 std::optional<std::int64_t> IdleProducers::idle_ms_that_frees(std::int64_t bytes,
                                                               std::chrono::milliseconds idle_min) const {
   std::optional<std::int64_t> idle_ms;
-  for (std::size_t i = counts_.size(); bytes > 0 && i-- > 0 && start_of_idle_range(i) >= idle_min.count();) {
+  for (std::size_t end = counts_.size(); bytes > 0 && end > 0; --end) {
+    const std::size_t i = end - 1;
+    if (start_of_idle_range(i) < idle_min.count()) break;
     if (counts_[i] > 0) idle_ms = start_of_idle_range(i);
     bytes -= counts_[i] * TenantUsage::kProducerBytes;
   }

@@ -42,8 +42,8 @@ void count_append(RequestContext& ctx, std::size_t received_bytes, const storage
   tenant.usage()->log_bytes += bytes;
   // Retention may remove as much, which only a measurement shows.
   constexpr std::int64_t kMeasurementsPerLimit = 32;
-  if ((tenant.usage()->unmeasured_bytes += bytes) > *limit / kMeasurementsPerLimit)
-    ctx.services().tenants->ask_for_measurement();
+  const std::int64_t unmeasured = tenant.usage()->unmeasured_bytes += bytes;
+  if (unmeasured > *limit / kMeasurementsPerLimit) ctx.services().tenants->ask_for_measurement();
   tenant.usage()->note_change();
 }
 

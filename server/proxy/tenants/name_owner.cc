@@ -64,7 +64,7 @@ OwnerDecision decide_for_owner(const WantedTenant& tenant, const NameOwner& owne
 }
 
 OwnerDecision decide_for_successor(const WantedTenant& tenant, const NameOwner& owner, std::optional<bool> has_data) {
-  const OwnerDecision take_over{.record = next_owner(tenant, &owner, OwnerState::active)};
+  OwnerDecision take_over{.record = next_owner(tenant, &owner, OwnerState::active)};
   if (owner.cluster_id == tenant.adopted_id) {
     const bool ends_acls = owner.state == OwnerState::active && owner.enforces_acls && !tenant.enforces_acls;
     return ends_acls ? refuse_tenant(std::string(kAclsWouldEnd)) : take_over;
