@@ -28,6 +28,7 @@
 #include "server/tenancy/tenant/tenant_cache.h"
 #include "server/tenancy/tenant/tenant_session.h"
 #include "wire/base/check.h"
+#include "wire/base/process_singleton.h"
 
 namespace muir::server {
 namespace {
@@ -76,8 +77,8 @@ void audit_failure(Services& services, const Session& session, const std::string
 
 // Anybody reaches the listeners for tenants, and the log also has the lines of the audit.
 bool may_log_failure(const Session& session) {
-  static TenantLineCounts counts;
   if (session.tenancy == nullptr) return true;
+  auto& counts = process_singleton<TenantLineCounts>();
   const std::uint32_t count = counts.add(session.tenant == nullptr ? "" : session.tenant->name(),
                                          TenantLineCounts::Kind::failed_login, Shard::current()->clock().now());
   if (count == AuditLog::kLinesPerSecondMax + 1)
