@@ -73,7 +73,7 @@ def measure_use(host: Host) -> dict[str, float]:
 
 def set_limits(host: Host) -> None:
     use = measure_use(host)
-    limits = {key: math.ceil(used / USED_PART) for key, used in use.items()}
+    limits = {key: max(round(used / USED_PART), math.ceil(used)) for key, used in use.items()}
     for key, limit in limits.items():
         print(f"{key:38}{limit:12}  {use[key] / limit:4.0%} used")
     host.muir("tenant", "alter", TENANT, *(f"--set={key}={limit}" for key, limit in limits.items()))

@@ -18,8 +18,9 @@ from confluent_kafka import Consumer, KafkaError, Message, Producer
 
 RECORD_BYTES, JOB_RECORD_BYTES = 20_000, 100
 EVENTS_PER_SECOND, JOBS_PER_SECOND, JOBS_AT_ONCE = 15, 0.85, 3
-# librdkafka tells the application of each connection that it has lost, and connects again.
-NOTICES = {"_TRANSPORT", "_ALL_BROKERS_DOWN", "_TIMED_OUT"}
+# librdkafka calls the error callback for each connection that it has lost, and connects again.  The last one is a login
+# that has to be repeated, because the issuer is down and the broker does not have the token's key yet.
+NOTICES = {"_TRANSPORT", "_ALL_BROKERS_DOWN", "_TIMED_OUT", "NETWORK_EXCEPTION"}
 SCRAM, OAUTH = (json.loads(pathlib.Path(path).read_text()) for path in sys.argv[1:3])
 stop_writing = threading.Event()
 
