@@ -134,17 +134,28 @@ class Host(contextlib.ExitStack):
         node.start()
         self.wait_until_in_sync()
 
+    def unregister(self, node: Node) -> None:
+        """The command asks to be repeated if the tenant has created a topic on the broker meanwhile."""
+        def is_removed() -> bool:
+            try:
+                self.muir("cluster", "remove-broker", str(node.node_id))
+            except AssertionError as failure:
+                if "Run the command again" not in str(failure):
+                    raise
+                return False
+            return True
+        eventually(f"broker {node.node_id} is removed", is_removed, 120)
+
     def replace_broker(self) -> None:
         """The last broker fails for ever, and a new one gets its replicas."""
         failed = self.cluster.nodes.pop()
         failed.kill()
         self.add_broker()
-        self.muir("cluster", "remove-broker", str(failed.node_id))
+        self.unregister(failed)
         self.wait_until_in_sync()
 
     def remove_broker(self) -> None:
-        node = self.cluster.nodes[-1]
-        self.muir("cluster", "remove-broker", str(node.node_id))
+        self.unregister(self.cluster.nodes[-1])
         self.cluster.nodes.pop().kill()
 
     def replace_certificate(self) -> None:
