@@ -151,7 +151,7 @@ class PeerTrust::Search {
   const PeerTrust& trust_;
   const std::span<X509* const> chain_;
   std::vector<X509*> path_;
-  std::string ids_;  // Of the path that was found.
+  std::string ids_;  // The ids of the certificates in the verified path.
   int tries_left_ = kTriesMax;
 };
 
@@ -182,7 +182,7 @@ int PeerTrust::Search::verify_peer(X509_STORE_CTX* context, void* trust) {
   int error = chain.empty() ? X509_V_ERR_UNSPECIFIED : search.run();
   if (error == X509_V_OK) error = check_host(::X509_STORE_CTX_get0_param(context), chain.front());
   if (error == X509_V_OK) error = admit_path(connection, search.ids_);
-  ::ERR_clear_error();  // Of the tries that failed.
+  ::ERR_clear_error();  // Failed attempts have left errors in the queue.
   ::X509_STORE_CTX_set_error(context, error);
   return error == X509_V_OK ? 1 : 0;
 }

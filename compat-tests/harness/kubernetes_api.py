@@ -55,7 +55,7 @@ class KubernetesApi(http.server.ThreadingHTTPServer):
         self.next_responses: list[tuple[int, bytes]] = []  # Each replaces one response: status and body, or HANG.
         self.requests: list[str] = []
         self.token = uuid.uuid4().hex
-        self.account_tokens: set[str] = set()  # Those that a TokenReview confirms.
+        self.account_tokens: set[str] = set()  # A TokenReview accepts these tokens.
         authority = self.authority = Authority(folder / "kubernetes-api")
         identity = authority.server("server")
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

@@ -319,8 +319,8 @@ class Removal(unittest.TestCase):
             for name in ("listed", "hidden"):
                 site.create(name, {"super.users": "User:bob"}, nodes[1])
             alice, hidden = ([site.by_password(node, name) for node in nodes] for name in ("listed", "hidden"))
-            stranger = site.connect(nodes[0], "LOGIN", "listed")
-            handshake(stranger, SHA_512)
+            unauthenticated = site.connect(nodes[0], "LOGIN", "listed")
+            handshake(unauthenticated, SHA_512)
             operator, bob = site.operator(nodes[0]), site.as_user("listed", "bob", node=nodes[0])
             found = site.apis[nodes[0]].get("connections", tenant="listed")["connections"]
             self.assertEqual([(one["tenant"], one["user"], one["broker_id"], one["mechanism"], one["listener"]) for one in found],

@@ -58,7 +58,7 @@ class HttpServer {
     std::atomic<bool> has_ended{false};
   };
 
-  // What is known of a client before its first request.
+  // Describes a client before its first request.
   struct Client {
     std::string address;
     bool is_hidden = false;  // The address is that of a load balancer.

@@ -32,7 +32,7 @@ class BrokerAbsences {
 
  private:
   std::map<std::int32_t, Instant> last_stopped_;
-  std::set<std::int32_t> seen_running_;  // Those that are still registered.
+  std::set<std::int32_t> seen_running_;  // The registered brokers that were seen running.
   Instant stands_in_until_{};
 };
 

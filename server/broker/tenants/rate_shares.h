@@ -16,7 +16,7 @@ std::int64_t demand_after(double used_per_second, const ClusterRate& rate);
 // share the rest equally.  What nobody asks for goes to all in equal parts.  The parts of all brokers add up to 1.
 double share_of_rate(std::int64_t limit, std::int64_t own_demand, std::vector<std::int64_t> other_demands);
 
-// What a tenant has used beyond its limit on all brokers together, and has not made up for.
+// A tenant's use above its rate for the whole cluster.  It falls while the tenant stays below that rate.
 class RateDebt {
  public:
   // `load` is the sum of the reported rates, divided by the limit.  `intervals` is the time since the last call, in

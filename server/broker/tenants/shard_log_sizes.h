@@ -27,7 +27,7 @@ class ShardLogSizes {
     Sizes& add(const Sizes& other, std::int64_t factor = 1);
     bool operator==(const Sizes&) const = default;
 
-    std::int64_t disk_bytes = 0;     // Of a replica that is in sync, and that no reassignment is adding.
+    std::int64_t disk_bytes = 0;     // Counts only in-sync replicas that no reassignment is adding.
     std::int64_t surplus_bytes = 0;  // The part of it that is deleted, or beyond retention.bytes.
     std::int64_t waiting_bytes = 0;  // Another part, which is past local retention and waits for its upload.
     std::int64_t producers = 0;

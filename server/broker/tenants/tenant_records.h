@@ -66,7 +66,7 @@ struct UsageFigures {
   std::int64_t uploads_held = 0;  // 1 if its small segments wait for a limit of the tenant.
   std::int64_t key_problem = 0;   // A KeyStatus::Problem.
   std::string key_rotation;       // KeyStatus::rotation_text(), which has no comma.  Sums leave it out.
-  std::string cluster_id;         // Of the tenant.  Empty in sums, and in the reports of earlier releases.
+  std::string cluster_id;         // The tenant's id.  It is empty in sums and in reports of earlier releases.
 };
 
 TenantRecord setting_record(std::string_view tenant, std::string_view key, std::optional<std::string> value);

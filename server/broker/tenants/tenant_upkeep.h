@@ -69,7 +69,7 @@ class TenantUpkeep {
   TaskGroup working_;
   LogUsage log_usage_{services_};
   std::map<std::string, FirstSweep> first_sweeps_;  // By deleted tenant.
-  TenantFindings swept_;                            // What this broker has left of each deleted tenant.
+  TenantFindings swept_;                            // The remains of each deleted tenant on this broker.
   TenantNames active_;                              // The tenants for the next report.
   Instant next_report_{};
   Offset erased_end_{0};   // The files of this broker have no old secrets below this offset.

@@ -50,7 +50,7 @@ class UsageLedger {
 
   // These return readings between two rounds.  An empty `name` selects all tenants.  They need a last_round().
   Round read_now(std::string_view name, Now now) const;
-  Round read_deleted(Now now) const;  // Those that are not stored yet.
+  Round read_deleted(Now now) const;  // Returns the unstored readings of deleted tenants.
 
   void note_stored(const Round& round);
   // Returns whether the history has the present totals of a deleted tenant.
