@@ -290,6 +290,14 @@ class InBroker(InProxy):
         self.assertEqual(set(found[len(wrong):]), {0, NETWORK_EXCEPTION})
         self.assertGreaterEqual(found.count(0), 14)  # The burst, and those that have waited.
 
+    def test_successful_logins_leave_their_address_its_other_attempts(self) -> None:
+        self.server.create("busy", {"max.logins.per.second": "1"})
+        for _ in range(10):
+            self.by_password("busy")
+        with concurrent.futures.ThreadPoolExecutor(10) as threads:
+            errors = threads.map(lambda _: log_in(self.connect("LOGIN", "busy"), "PLAIN", "alice", "wrong")[0], range(10))
+        self.assertEqual(set(errors), {SASL_AUTHENTICATION_FAILED})
+
     def test_upgrade_keeps_passwords_and_asks_for_tokens_again(self) -> None:
         peers = [self.by_password("acme", "CLEAR"), self.by_token(None, self.acme, "CLEAR")]
         cluster_id = peers[1].cluster_id()

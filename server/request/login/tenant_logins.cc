@@ -19,7 +19,7 @@ constexpr std::chrono::milliseconds kClosedCheckInterval{100};
 // With more debt, requests would time out, their clients would log in again, and the debt would never end.
 constexpr std::chrono::seconds kLoginDebtMax{1};
 
-// A login without a turn waits too, because its client would come back at once.
+// Returns whether the login was counted.  One without a turn waits too, because its client would come back at once.
 Task<bool> wait_for_login_turn(const Clock& clock, const Session& session, const Tenant& tenant, LoginRates& rates,
                                const std::string& key) {
   const std::int64_t rate = tenant.settings().limits.logins_per_second.value_or(LoginRates::kPerSecondDefault);
@@ -29,7 +29,11 @@ Task<bool> wait_for_login_turn(const Clock& clock, const Session& session, const
     const Instant next_check = clock.now() + kClosedCheckInterval;
     co_await sleep_until(std::min(end, next_check));
   }
-  co_return turn.has_value() && !session.is_closed;
+  co_return turn.has_value();
+}
+
+std::string attempts_key(const Tenant& tenant, const Session& session) {
+  return tenant.cluster_id() + session.client_host;
 }
 
 void charge_login(TenantBudget& budget, std::chrono::nanoseconds time, Instant now) {
@@ -45,8 +49,10 @@ void charge_login(TenantBudget& budget, std::chrono::nanoseconds time, Instant n
 Task<bool> wait_for_login_attempt(Services& services, Session& session, const Tenant& tenant) {
   TenantSession& tenancy = *session.tenancy;
   if (tenancy.listener == nullptr || std::exchange(tenancy.is_attempt_counted, true)) co_return true;
-  const std::string key = tenant.cluster_id() + session.client_host;
-  co_return co_await wait_for_login_turn(services.clock, session, tenant, tenancy.listener->logins->attempts, key);
+  const std::string key = attempts_key(tenant, session);
+  const bool has_turn =
+      co_await wait_for_login_turn(services.clock, session, tenant, tenancy.listener->logins->attempts, key);
+  co_return has_turn && !session.is_closed;
 }
 
 Task<void> run_login_step(Services& services, Session& session, const Tenant& tenant, std::function<void()> step) {
@@ -55,15 +61,19 @@ Task<void> run_login_step(Services& services, Session& session, const Tenant& te
   session.tenancy->login_time += time;
 }
 
+// A login counts either as an attempt or as a success.  Clients that have to wait also connect to other brokers, and
+// abandon the slower connections.  If these shared a limit with the successes, the waiting would never end.
 Task<bool> finish_tenant_login(Services& services, Session& session) {
   TenantSession& tenancy = *session.tenancy;
   const std::shared_ptr<const Tenant> tenant = tenancy.tenant;
-  tenancy.is_attempt_counted = false;
+  const bool was_attempt_counted = std::exchange(tenancy.is_attempt_counted, false);
   charge_login(*services.quotas.budget_of(*tenant), std::exchange(tenancy.login_time, {}), services.clock.now());
   if (tenancy.listener != nullptr) {
     LoginRates& rates = tenancy.listener->logins->successes;
     const bool has_turn = co_await wait_for_login_turn(services.clock, session, *tenant, rates, tenant->cluster_id());
-    if (!has_turn) co_return false;
+    if (has_turn && session.is_closed && was_attempt_counted) rates.give_back(tenant->cluster_id());
+    if (!has_turn || session.is_closed) co_return false;
+    if (was_attempt_counted) tenancy.listener->logins->attempts.give_back(attempts_key(*tenant, session));
   }
   ++tenant->usage()->logins;
   tenant->usage()->note_change();

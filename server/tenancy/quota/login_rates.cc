@@ -14,6 +14,11 @@ std::optional<Instant> LoginRates::reserve(const std::string& key, std::int64_t 
   return turn->begins;
 }
 
+void LoginRates::give_back(const std::string& key) {
+  const std::lock_guard lock(mutex_);
+  if (const auto bucket = buckets_.find(key); bucket != buckets_.end()) bucket->second.give_back(1);
+}
+
 std::size_t LoginRates::size() const {
   const std::lock_guard lock(mutex_);
   return buckets_.size();

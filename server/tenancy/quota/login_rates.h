@@ -24,6 +24,8 @@ class LoginRates {
 
   // Counts one login, and returns when it may continue.  Returns and counts nothing if that is later than kWaitMax.
   std::optional<Instant> reserve(const std::string& key, std::int64_t per_second, Instant now);
+  // Undoes one reserve().
+  void give_back(const std::string& key);
 
   std::size_t size() const;
 
@@ -38,7 +40,7 @@ class LoginRates {
 // The buckets of max.logins.per.second in one process.  They are separate, so that unauthenticated clients cannot use
 // up the limit of a tenant.
 struct TenantLoginRates {
-  LoginRates attempts;   // By tenant and client address.
+  LoginRates attempts;   // By tenant and client address.  One that succeeds is given back.
   LoginRates successes;  // By tenant.
 };
 

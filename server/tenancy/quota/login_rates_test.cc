@@ -25,5 +25,16 @@ TEST(LoginRates, LimitsItsBucketsAndRemovesUnusedOnes) {
   EXPECT_EQ(rates.size(), 1U);
 }
 
+TEST(LoginRates, ALoginThatIsGivenBackMakesRoomForOneOther) {
+  LoginRates rates;
+  while (rates.reserve("a", 1, kFirstLogin)) {
+  }
+  rates.give_back("a");
+  rates.give_back("unknown");
+  EXPECT_EQ(rates.reserve("a", 1, kFirstLogin), kFirstLogin + LoginRates::kWaitMax);
+  EXPECT_EQ(rates.reserve("a", 1, kFirstLogin), std::nullopt);
+  EXPECT_EQ(rates.size(), 1U);
+}
+
 }  // namespace
 }  // namespace muir::server
