@@ -3,6 +3,7 @@ import java.io.FileReader;
 import java.io.InputStreamReader;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -116,17 +117,25 @@ public final class Applications {
         System.out.println("java-producer stopped");
     }
 
-    /** With a delay, the records have left the brokers' disks when they are read. */
+    /**
+     * With a delay, the records have left the brokers' disks when they are read.  Each partition waits by itself, or one
+     * that is late after an outage could never catch up.
+     */
     private static void consume(String application, Properties settings, String topic, String protocol, long delayMs) {
         settings.putAll(Map.of("group.id", application, "group.protocol", protocol, "auto.offset.reset", "earliest",
                                "isolation.level", "read_committed", "max.poll.records", "20", "max.partition.fetch.bytes", "100000"));
         var consumer = new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
         consumer.subscribe(List.of(topic));
+        var dueTimes = new HashMap<TopicPartition, Long>();
         while (true) {
             attempt(application, () -> {
-                for (var record : consumer.poll(Duration.ofSeconds(1))) {
-                    if (isWriting) sleepUntil(record.timestamp() + delayMs);
+                for (var record : consumer.poll(Duration.ofMillis(100))) {
+                    dueTimes.put(new TopicPartition(topic, record.partition()), record.timestamp() + delayMs);
                     report(application, "read", record.value());
+                }
+                for (var partition : consumer.assignment()) {
+                    if (isWriting && System.currentTimeMillis() < dueTimes.getOrDefault(partition, 0L)) consumer.pause(List.of(partition));
+                    else consumer.resume(List.of(partition));
                 }
             });
         }

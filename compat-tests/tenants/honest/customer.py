@@ -100,6 +100,9 @@ class Customer:
         with self.lock:
             return {reader: len(self.records[writer, "wrote"] - self.records[reader, "read"]) for reader, writer in SOURCES.items()}
 
+    def progress(self) -> str:
+        return f"unread records: {self.unread_records()}; jobs done: {len(self.records['rdkafka-jobs', 'wrote'])}"
+
     def has_finished(self) -> bool:
         return self.stopped == WRITERS and not any(self.unread_records().values())
 

@@ -79,7 +79,7 @@ def set_limits(host: Host) -> None:
     host.muir("tenant", "alter", TENANT, *(f"--set={key}={limit}" for key, limit in limits.items()))
 
 
-def maintain(host: Host, minutes: float, chosen: list[str]) -> None:
+def maintain(host: Host, customer: Customer, minutes: float, chosen: list[str]) -> None:
     steps: dict[str, Callable[[], None]] = {
         "roll": host.roll, "add-broker": host.add_broker, "balance": host.balance, "rotate-keys": host.rotate_keys,
         "replace-certificate": host.replace_certificate, "issuer-fails": lambda: host.fail_for_a_while(host.issuer_outage, 1),
@@ -91,7 +91,7 @@ def maintain(host: Host, minutes: float, chosen: list[str]) -> None:
     for count, name in enumerate(itertools.cycle(names)):
         if count >= len(names) and time.monotonic() > ends:
             return
-        say(name)
+        say(f"{name}; {customer.progress()}")
         steps[name]()
         time.sleep(PAUSE_SECONDS)
 
@@ -118,7 +118,7 @@ def run(folder: pathlib.Path, minutes: float, steps: list[str]) -> list[str]:
         say("waiting until retention keeps the topics at their size")
         time.sleep(WARM_UP_SECONDS)
         set_limits(host)
-        maintain(host, minutes, steps)
+        maintain(host, customer, minutes, steps)
         customer.stop_writing()
         has_finished = last_result(customer.has_finished, seconds=180, pause=1)
         say(f"the applications wrote {customer.bytes['wrote']} bytes, read {customer.bytes['read']} and got {len(customer.errors)} errors")
