@@ -76,7 +76,8 @@ void Pool::add_thread() {
 }
 
 void Pool::work_until_stopped(std::size_t number) {
-  if (standing_ == Standing::behind_shards) stand_back();
+  if (standing_ == Standing::behind_shards) schedule_as_batch();
+  if (standing_ == Standing::background) stand_back();
   ::pthread_setname_np(::pthread_self(), ("pool-" + std::to_string(number)).substr(0, 15).c_str());
   for (;;) {
     std::unique_lock lock(mutex_);
@@ -93,7 +94,7 @@ void Pool::work_until_stopped(std::size_t number) {
     work->resume_caller();
     // Without this, a shard that became ready during the job would wait for the kernel's next tick, up to 4 ms, if
     // there are more jobs.
-    if (standing_ == Standing::behind_shards) ::sched_yield();
+    if (standing_ == Standing::background) ::sched_yield();
   }
 }
 

@@ -26,8 +26,12 @@ class JobQueue;
 // limits the queues.
 class Pool {
  public:
-  // The priority of the threads: the same as shards, or lower than shards, for long computations.
-  enum class Standing { beside_shards, behind_shards };
+  // The priority of the threads.
+  enum class Standing {
+    beside_shards,  // The same as that of shards.
+    behind_shards,  // The same share of a busy CPU, but a job interrupts no shard.  For long work that clients await.
+    background,     // Also a lower share.
+  };
 
   // Limits the threads that are added so that no tenant waits for the jobs of another.  They start when first needed.
   static constexpr std::size_t kSpareThreadsMax = 8;

@@ -41,10 +41,14 @@ void ask_for_short_slices() {
   static_cast<void>(::syscall(SYS_sched_setattr, 0, &attributes, 0));
 }
 
+void schedule_as_batch() {
+  const sched_param none{};
+  if (is_ordinary()) ::pthread_setschedparam(::pthread_self(), SCHED_BATCH, &none);
+}
+
 void stand_back() {
   if (!is_ordinary()) return;
-  const sched_param none{};
-  ::pthread_setschedparam(::pthread_self(), SCHED_BATCH, &none);
+  schedule_as_batch();
   ::setpriority(PRIO_PROCESS, this_thread(), ::getpriority(PRIO_PROCESS, this_thread()) + kNiceness);
 }
 

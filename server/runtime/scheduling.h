@@ -10,8 +10,10 @@ namespace muir::server {
 // same.  Kernels before 6.12 ignore the request.
 void ask_for_short_slices();
 
-// Lowers the priority of the calling thread, for long computations.  It does not interrupt other threads when it gets
-// work, and gets less processor time when all processors are busy.
+// Keeps the calling thread from interrupting others when it gets work.  Its share of processor time stays the same.
+void schedule_as_batch();
+
+// Does the same, and gives the thread a tenth of the ordinary share when all processors are busy.
 void stand_back();
 
 }  // namespace muir::server

@@ -183,18 +183,21 @@ Task<void> look(Pool& pool, Standing& standing) {
       [] { return Standing{::sched_getscheduler(0), ::getpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()))}; });
 }
 
-TEST_F(ShardTest, APoolCanHaveALowerPriorityThanShards) {
+TEST_F(ShardTest, OnlyABackgroundPoolGetsLessOfABusyCpu) {
   if (::sched_getscheduler(0) != SCHED_OTHER) GTEST_SKIP() << "the operator has chosen a scheduling policy";
-  Pool beside(1), behind(1, Pool::Standing::behind_shards);
-  Standing of_beside, of_behind;
-  const auto look_at_both = [&]() -> Task<void> {
+  Pool beside(1), behind(1, Pool::Standing::behind_shards), background(1, Pool::Standing::background);
+  Standing of_beside, of_behind, of_background;
+  const auto look_at_all = [&]() -> Task<void> {
     co_await look(beside, of_beside);
     co_await look(behind, of_behind);
+    co_await look(background, of_background);
   };
-  run_on_a(look_at_both());
+  run_on_a(look_at_all());
   EXPECT_EQ(of_beside.policy, SCHED_OTHER);
   EXPECT_EQ(of_behind.policy, SCHED_BATCH);
-  EXPECT_EQ(of_behind.niceness, std::min(of_beside.niceness + 10, 19));
+  EXPECT_EQ(of_behind.niceness, of_beside.niceness);
+  EXPECT_EQ(of_background.policy, SCHED_BATCH);
+  EXPECT_EQ(of_background.niceness, std::min(of_beside.niceness + 10, 19));
 }
 
 Task<void> look_at_slice(std::chrono::nanoseconds& slice) {

@@ -55,7 +55,7 @@ SegmentUploader::SegmentUploader(TieringContext& context, RemoteMetadata& metada
       metadata_(metadata),
       remover_(remover),
       turns_(context.settings.copier_threads, Pool::kSpareThreadsMax),
-      pool_(context.settings.copier_threads, Pool::Standing::behind_shards) {
+      pool_(context.settings.copier_threads, Pool::Standing::background) {
   apply_settings();
 }
 
