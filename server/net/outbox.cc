@@ -4,27 +4,17 @@
 #include <memory>
 #include <utility>
 
+#include <boost/container/static_vector.hpp>
+
 #include "server/transport/errc.h"
 #include "storage/disk/memory_file.h"
+#include "storage/disk/page_cache.h"
 
 namespace muir::server {
 namespace {
 
 // How much of a slice is read into memory, and sent, at once: the default of max.partition.fetch.bytes.
 constexpr std::uint64_t kWindowBytes = 1 << 20;
-
-iovec to_iovec(ByteView bytes) { return {const_cast<std::byte*>(bytes.data()), bytes.size()}; }
-
-// Sends `size` bytes of a slice from `position` on, or as many as the transport accepts.
-Result<std::size_t> send_part(Transport& transport, const storage::FileSlice& slice, std::uint64_t position,
-                              std::size_t size) {
-  const ByteView in_memory = storage::MemoryFile::bytes_of(slice);
-  if (in_memory.empty())
-    return transport.try_send_file(slice.file->native_handle(), static_cast<std::int64_t>(slice.position + position),
-                                   size);
-  const iovec piece = to_iovec(in_memory.subspan(position, size));
-  return transport.try_write({&piece, 1});
-}
 
 std::size_t memory_of(const std::vector<storage::FileSlice>& slices) {
   std::size_t bytes = 0;
@@ -33,6 +23,43 @@ std::size_t memory_of(const std::vector<storage::FileSlice>& slices) {
 }
 
 }  // namespace
+
+// The bytes for one system call, at most one piece.
+class Outbox::Parts {
+ public:
+  // Both functions add as much as fits, and return whether that is everything.
+  bool add(ByteView bytes) {
+    const std::size_t size = std::min(bytes.size(), room());
+    if (size > 0) parts_.push_back({const_cast<std::byte*>(bytes.data()), size});
+    size_bytes_ += size;
+    return size == bytes.size();
+  }
+
+  bool add(const storage::FileSlice& slice, std::uint64_t from) {
+    if (from == slice.size_bytes) return true;
+    if (const ByteView bytes = storage::MemoryFile::bytes_of(slice); !bytes.empty()) return add(bytes.subspan(from));
+    ends_at_file = slice.size_bytes > kCopiedSliceBytesMax;
+    if (ends_at_file || slice.size_bytes - from > room()) return false;
+    const auto copy = MutableByteView(copies_).subspan(size_bytes_, slice.size_bytes - from);
+    ++reads;
+    ends_at_file = storage::read_cached(slice.file->native_handle(), slice.position + from, copy) != copy.size();
+    return !ends_at_file && add(copy);
+  }
+
+  std::span<const iovec> all() const { return {parts_.data(), parts_.size()}; }
+
+  bool ends_at_file = false;  // The next bytes are those of a slice that is large or not cached.
+  std::size_t reads = 0;
+
+ private:
+  static constexpr std::size_t kPartsMax = 128;
+
+  std::size_t room() const { return parts_.size() == kPartsMax ? 0 : copies_.size() - size_bytes_; }
+
+  boost::container::static_vector<iovec, kPartsMax> parts_;
+  std::size_t size_bytes_ = 0;
+  std::array<std::byte, kPieceBytes> copies_;
+};
 
 std::size_t Outbox::Outgoing::memory_until(std::size_t external) const {
   return has_external(external) ? kSizeBytes + answer.writer.externals()[external].position : memory_bytes();
@@ -63,102 +90,88 @@ std::size_t Outbox::clear() {
   return count;
 }
 
-// Collects the memory from the cursor to the next slice, or up to `room` bytes.  Each response takes at most two
-// pieces.
-std::size_t Outbox::gather(std::span<iovec> pieces, std::size_t room) const {
-  std::size_t used = 0;
-  Cursor at = cursor_;
-  for (const Outgoing& outgoing : answers_) {
-    if (used + 2 > pieces.size() || room == 0) break;
+// Adds a response from `at` on, and returns whether all of it was added.
+bool Outbox::gather(const Outgoing& outgoing, Cursor at, Parts& parts) {
+  if (at.memory < kSizeBytes && !parts.add(ByteView(outgoing.size).subspan(at.memory))) return false;
+  const ByteView body = outgoing.answer.writer.bytes();
+  for (at.memory = std::max(at.memory, kSizeBytes);;) {
     const std::size_t until = outgoing.memory_until(at.external);
-    if (at.memory < kSizeBytes) pieces[used++] = to_iovec(ByteView(outgoing.size).subspan(at.memory));
-    const std::size_t from = std::max(at.memory, kSizeBytes);
-    const ByteView body = outgoing.answer.writer.bytes();
-    const std::size_t size = std::min(until - from, room);
-    if (size > 0) pieces[used++] = to_iovec(body.subspan(from - kSizeBytes, size));
-    room -= size;
-    if (outgoing.has_external(at.external)) break;
-    at = {};
+    if (!parts.add(body.subspan(at.memory - kSizeBytes, until - at.memory))) return false;
+    if (!outgoing.has_external(at.external)) return true;
+    if (!parts.add(outgoing.slice(at.external), at.slice)) return false;
+    at = {.memory = until, .external = at.external + 1};
   }
-  return used;
 }
 
-// Removes the completely sent responses at the front and moves the cursor to the next one.  Returns how many.
-std::size_t Outbox::drop_sent() {
-  std::size_t sent = 0;
-  for (; !answers_.empty(); ++sent) {
+// Moves the cursor over bytes that are sent.  Removes the complete responses, and returns how many.  TLS may report the
+// bytes of an earlier call, so they can be of any kind.
+std::size_t Outbox::advance(std::size_t bytes) {
+  const auto reaches = [&bytes](auto& position, std::uint64_t end) {
+    const auto step = std::min<std::uint64_t>(bytes, end - position);
+    bytes -= step;
+    position += step;
+    return position == end;
+  };
+  std::size_t complete = 0;
+  while (!answers_.empty()) {
     const Outgoing& first = answers_.front();
-    if (first.has_external(cursor_.external) || cursor_.memory < first.memory_bytes()) break;
-    cursor_ = {};
-    drop_first();
+    if (!reaches(cursor_.memory, first.memory_until(cursor_.external))) break;
+    if (first.has_external(cursor_.external)) {
+      if (!reaches(cursor_.slice, first.slice(cursor_.external).size_bytes)) break;
+      cursor_ = {.memory = cursor_.memory, .external = cursor_.external + 1};
+    } else {
+      cursor_ = {};
+      drop_first();
+      ++complete;
+    }
   }
-  return sent;
+  return complete;
 }
 
-Result<std::size_t> Outbox::send_memory(Transport& transport) {
-  std::array<iovec, kPiecesMax> pieces;
-  const std::size_t used = gather(pieces, kPieceBytes);
-  const auto taken = transport.try_write(std::span(pieces).first(used));
-  if (!taken) return taken.error();
-  bytes_sent_ += *taken;
-  work_done_ += *taken + kCallBytes;
-  std::size_t whole = 0;
-  for (std::size_t left = *taken;;) {
-    const std::size_t step = std::min(left, answers_.front().memory_until(cursor_.external) - cursor_.memory);
-    left -= step;
-    cursor_.memory += step;
-    if (left == 0) return whole;
-    // Bytes of a later response were sent, so this one is complete.
-    cursor_ = {};
-    drop_first();
-    ++whole;
+// Returns the number of bytes sent.  It is 0 if a range has to be read first.
+Result<std::size_t> Outbox::send_once(Transport& transport) {
+  if (cursor_.slice < cursor_.read) {
+    const storage::FileSlice& slice = answers_.front().slice(cursor_.external);
+    const auto position = static_cast<std::int64_t>(slice.position + cursor_.slice);
+    return transport.try_send_file(slice.file->native_handle(), position, cursor_.read - cursor_.slice);
   }
-}
-
-bool Outbox::is_at_slice() const {
-  const Outgoing& first = answers_.front();
-  return first.has_external(cursor_.external) && cursor_.memory == first.memory_until(cursor_.external);
+  Parts parts;
+  Cursor at = cursor_;
+  for (const Outgoing& outgoing : answers_)
+    if (!gather(outgoing, std::exchange(at, {}), parts)) break;
+  work_done_ += parts.reads * kCallBytes / 2;
+  if (parts.ends_at_file && !is_corked_) transport.set_corked(is_corked_ = true);
+  cursor_.needs_read = parts.all().empty();
+  if (cursor_.needs_read) return std::size_t{0};
+  return transport.try_write(parts.all());
 }
 
 // Without this, sendfile would wait for the disk and block all other connections of the shard.
 std::optional<storage::FileSlice> Outbox::unread_range() const {
-  if (answers_.empty() || !is_at_slice() || cursor_.slice < cursor_.read) return std::nullopt;
+  if (!cursor_.needs_read) return std::nullopt;
   const storage::FileSlice& slice = answers_.front().slice(cursor_.external);
-  if (cursor_.read == slice.size_bytes) return std::nullopt;
-  return storage::FileSlice{slice.file, slice.position + cursor_.read,
-                            std::min(kWindowBytes, slice.size_bytes - cursor_.read)};
+  return storage::FileSlice{slice.file, slice.position + cursor_.slice,
+                            std::min(kWindowBytes, slice.size_bytes - cursor_.slice)};
 }
 
 void Outbox::range_was_read() {
-  work_done_ += kCallBytes;
-  if (const auto range = unread_range()) cursor_.read += range->size_bytes;
-}
-
-Result<std::size_t> Outbox::send_slice(Transport& transport) {
-  const storage::FileSlice& slice = answers_.front().slice(cursor_.external);
-  if (cursor_.slice < cursor_.read) {
-    const auto taken = send_part(transport, slice, cursor_.slice, cursor_.read - cursor_.slice);
-    if (!taken) return taken.error();
-    bytes_sent_ += *taken;
-    work_done_ += *taken + kCallBytes;
-    cursor_.slice += *taken;
-  }
-  if (cursor_.slice == slice.size_bytes) cursor_ = {.memory = cursor_.memory, .external = cursor_.external + 1};
-  return std::size_t{0};
+  if (const auto range = unread_range()) cursor_.read = cursor_.slice + range->size_bytes;
+  cursor_.needs_read = false;
 }
 
 Result<std::size_t> Outbox::send(Transport& transport) {
   std::size_t left = 0;
   const std::uint64_t enough = work_done_ + kPieceBytes;
   was_interrupted_ = false;
-  if (!is_corked_ && !answers_.empty() && answers_.front().has_external(0)) transport.set_corked(is_corked_ = true);
-  while (!answers_.empty() && !unread_range()) {
+  while (!answers_.empty() && !cursor_.needs_read) {
     was_interrupted_ = work_done_ >= enough;
     if (was_interrupted_) break;
-    const auto sent = is_at_slice() ? send_slice(transport) : send_memory(transport);
+    const auto sent = send_once(transport);
     if (!sent && sent.error() == NetErrc::would_block) return left;
     if (!sent) return sent.error();
-    left += *sent + drop_sent();
+    bytes_sent_ += *sent;
+    work_done_ += *sent + kCallBytes;
+    left += advance(*sent);
   }
   if (is_corked_ && answers_.empty()) transport.set_corked(is_corked_ = false);
   return left;

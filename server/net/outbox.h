@@ -4,10 +4,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <span>
 
 #include <boost/intrusive/slist.hpp>
-#include <sys/uio.h>
 
 #include "server/request/request_context.h"
 #include "server/transport/transport.h"
@@ -16,8 +14,8 @@
 
 namespace muir::server {
 
-// The responses that are ready, and how much of them the peer has received.  One system call sends all their memory up
-// to the next file slice, for many responses at once.  Uses no memory while it is empty.
+// The responses that are ready, and how much of them the peer has received.  One system call sends many responses,
+// with copies of their small slices.  Large slices go by sendfile.  Uses no memory while it is empty.
 // Owner: a ResponseQueue.
 class Outbox {
  public:
@@ -41,6 +39,9 @@ class Outbox {
   static constexpr std::size_t kPieceBytes = 64 << 10;
   static constexpr std::size_t kCallBytes = 2 << 10;
 
+  // Up to this size, copying a slice costs less than the additional system calls and TLS records.
+  static constexpr std::size_t kCopiedSliceBytesMax = 32 << 10;
+
   // Returns the cost of sending since then, in bytes.
   std::uint64_t work_done() const { return work_done_; }
 
@@ -60,7 +61,8 @@ class Outbox {
 
  private:
   static constexpr std::size_t kSizeBytes = 4;
-  static constexpr std::size_t kPiecesMax = 64;
+
+  class Parts;
 
   struct Outgoing : Pooled, boost::intrusive::slist_base_hook<> {
     explicit Outgoing(EncodedResponse a) : answer(std::move(a)) {}
@@ -80,13 +82,12 @@ class Outbox {
     std::size_t external = 0;  // The next slice.
     std::uint64_t slice = 0;   // The bytes of the slice that are sent.
     std::uint64_t read = 0;    // The bytes of the slice that are known to be in memory.
+    bool needs_read = false;   // See unread_range().
   };
 
-  bool is_at_slice() const;
-  std::size_t gather(std::span<iovec> pieces, std::size_t room) const;
-  Result<std::size_t> send_memory(Transport& transport);
-  Result<std::size_t> send_slice(Transport& transport);
-  std::size_t drop_sent();
+  static bool gather(const Outgoing& outgoing, Cursor at, Parts& parts);
+  Result<std::size_t> send_once(Transport& transport);
+  std::size_t advance(std::size_t bytes);
   void drop_first();
 
   using Queue = boost::intrusive::slist<Outgoing, boost::intrusive::cache_last<true>,
@@ -97,7 +98,7 @@ class Outbox {
   std::uint64_t work_done_ = 0;
   std::size_t memory_bytes_ = 0;
   bool was_interrupted_ = false;
-  bool is_corked_ = false;  // The small parts between the slices of a response share packets with them.
+  bool is_corked_ = false;  // The small parts between the large slices of a response share packets with them.
 };
 
 }  // namespace muir::server

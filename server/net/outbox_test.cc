@@ -8,6 +8,7 @@
 #include "server/transport/errc.h"
 #include "server/transport/fake_transport_testing.h"
 #include "storage/disk/memory_file.h"
+#include "storage/disk/page_cache.h"
 #include "storage/disk/posix_disk.h"
 
 namespace muir::server {
@@ -20,6 +21,7 @@ class CountingPeer final : public Transport {
   std::size_t room = SIZE_MAX;     // The bytes that it accepts in total.
   std::size_t at_once = SIZE_MAX;  // The bytes that it accepts with one call.
   int calls = 0;
+  int corks = 0;
 
   Result<std::size_t> try_read(MutableByteView) override { return NetErrc::would_block; }
   Result<std::size_t> try_write(std::span<const iovec> pieces) override {
@@ -38,6 +40,7 @@ class CountingPeer final : public Transport {
   Task<Result<>> wait_writable() override { co_return ok(); }
   bool is_closed_by_peer() override { return false; }
   void close() override {}
+  void set_corked(bool /*is_corked*/) override { ++corks; }
 
  private:
   Result<std::size_t> take(const std::string& bytes) {
@@ -50,6 +53,12 @@ class CountingPeer final : public Transport {
   }
 };
 
+std::string with_size(const std::string& bytes) {
+  std::string size(4, '\0');
+  store_big_endian(reinterpret_cast<std::byte*>(size.data()), static_cast<std::int32_t>(bytes.size()));
+  return size + bytes;
+}
+
 struct OutboxTest : ::testing::Test {
   storage::PosixDisk disk;
   std::filesystem::path path = ::testing::TempDir() + "outbox_test." + std::to_string(::getpid());
@@ -57,10 +66,12 @@ struct OutboxTest : ::testing::Test {
   CountingPeer peer;
   Outbox outbox;
   std::string expected;
+  std::string letters;  // The content of the file.
+  const std::string large_slice = "@" + std::string(Outbox::kCopiedSliceBytesMax + 1, '.');
 
   void SetUp() override {
     file = *disk.open(path, storage::OpenMode::replace).get();
-    const std::string letters = "abcdefghijklmnopqrstuvwxyz";
+    while (letters.size() < large_slice.size()) letters += "abcdefghijklmnopqrstuvwxyz";
     const ByteView parts[] = {as_bytes(letters)};
     ASSERT_TRUE(file->write(0, parts).get());
   }
@@ -73,7 +84,7 @@ struct OutboxTest : ::testing::Test {
       const auto sent = outbox.send(peer);
       if (!sent) return sent.error();
       left += *sent;
-      if (!outbox.unread_range()) return left;
+      if (!outbox.unread_range() && !outbox.was_interrupted()) return left;
       outbox.range_was_read();
     }
   }
@@ -93,11 +104,9 @@ struct OutboxTest : ::testing::Test {
       response.slices.push_back({file, 0, size});
       response.writer.write_records(
           wire::Records::external(size, static_cast<std::uint32_t>(response.slices.size() - 1)), false);
-      body += std::string("\0\0\0", 3) + static_cast<char>(size) + std::string("abcdefghijklmnopqrstuvwxyz", size);
+      body += with_size(letters.substr(0, size));
     }
-    std::string size(4, '\0');
-    store_big_endian(reinterpret_cast<std::byte*>(size.data()), static_cast<std::int32_t>(body.size()));
-    expected += size + body;
+    expected += with_size(body);
     outbox.push(std::move(response));
   }
 };
@@ -115,7 +124,7 @@ TEST_F(OutboxTest, SendsALargeResponseInPieces) {
   push({"next"});
   for (const std::size_t sent : {1, 2}) {
     EXPECT_EQ(*outbox.send(peer), 0u);
-    EXPECT_EQ(peer.received.size(), sent * Outbox::kPieceBytes + 4);
+    EXPECT_EQ(peer.received.size(), sent * Outbox::kPieceBytes);
     EXPECT_TRUE(outbox.was_interrupted());
   }
   EXPECT_EQ(*outbox.send(peer), 2u);
@@ -123,8 +132,8 @@ TEST_F(OutboxTest, SendsALargeResponseInPieces) {
   EXPECT_EQ(peer.received, expected);
 }
 
-TEST_F(OutboxTest, SendsTheMemoryAfterASliceWithTheNextResponse) {
-  push({"head", "@......", "tail"});
+TEST_F(OutboxTest, SendsTheMemoryAfterALargeSliceWithTheNextResponse) {
+  push({"head", large_slice, "tail"});
   push({"next"});
   EXPECT_EQ(*send(), 2u);
   EXPECT_EQ(peer.calls, 3) << "memory, the slice, and memory of both";
@@ -177,12 +186,12 @@ TEST_F(OutboxTest, ClearRemovesAPartlySentResponse) {
 }
 
 TEST_F(OutboxTest, SendsNoByteOfAFileBeforeItIsInMemory) {
-  push({"head", "@......", "tail"});
+  push({"head", large_slice, "tail"});
   EXPECT_EQ(*outbox.send(peer), 0u);
   EXPECT_EQ(peer.received.size(), 4u + 4 + 4) << "the size, the head, and the slice's length";
   const auto range = outbox.unread_range();
   ASSERT_TRUE(range);
-  EXPECT_EQ(range->size_bytes, 6u);
+  EXPECT_EQ(range->size_bytes, Outbox::kCopiedSliceBytesMax + 1);
   outbox.range_was_read();
   EXPECT_FALSE(outbox.unread_range());
   EXPECT_EQ(*outbox.send(peer), 1u);
@@ -215,6 +224,32 @@ TEST_F(OutboxTest, SendsTheExactBytesForAnyWriteSize) {
   left += *send();
   EXPECT_EQ(left, pushed);
   EXPECT_EQ(peer.received, expected);
+}
+
+TEST_F(OutboxTest, SendsSmallSlicesWithOneCallAndNoCork) {
+  std::byte first;
+  if (!storage::read_cached(file->native_handle(), 0, {&first, 1})) GTEST_SKIP() << "each read may wait here";
+  for (int i = 0; i < 10; ++i) push({"head", "@......", "between", "@...", "tail"});
+  EXPECT_EQ(*outbox.send(peer), 10u);
+  EXPECT_EQ(peer.calls, 1);
+  EXPECT_EQ(peer.corks, 0);
+  EXPECT_EQ(peer.received, expected);
+}
+
+TEST_F(OutboxTest, SendsMoreSlicesThanOneCallTakes) {
+  push(std::vector<std::string>(500, "@..."));
+  push(std::vector<std::string>(20, large_slice.substr(0, 20'000)));
+  push({large_slice, "@.", large_slice});
+  peer.at_once = 30'001;
+  EXPECT_EQ(*send(), 3u);
+  EXPECT_EQ(peer.received, expected);
+}
+
+TEST_F(OutboxTest, FailsAtTheEndOfAFileThatHasBecomeShorter) {
+  push({"head", "@......", "tail"});
+  ASSERT_TRUE(file->truncate(3).get());
+  EXPECT_EQ(send().error(), NetErrc::file_ended);
+  EXPECT_EQ(peer.received, expected.substr(0, 4 + 4 + 4 + 3));
 }
 
 }  // namespace

@@ -202,20 +202,22 @@ Result<std::size_t> TlsTransport::try_read(MutableByteView into) {
   const OwnedBytes held = std::exchange(unread_, {});
   ByteView in = held;
   std::size_t done = 0;
-  for (;;) {
+  for (bool is_socket_empty = false;;) {
     const auto count = filter_.decrypt(in, into.subspan(done), unsent_);
     if (!count && done == 0 && count.error() == auth::TlsErrc::closed) return NetErrc::closed_by_peer;
     if (!count && done == 0) return count.error();
     if (!count) break;
     done += *count;
-    if (done == into.size()) break;
-    const auto received = receive(into.size() - done);
+    if (done == into.size() || (done > 0 && is_socket_empty)) break;
+    const std::size_t wanted = std::min(into.size() - done, TlsWorkbench::kBytes);
+    const auto received = receive(wanted);
     if (!received && done == 0) {
       flush_what_filter_said();
       return received.error();
     }
     if (!received) break;
     in = *received;
+    is_socket_empty = in.size() < wanted;
   }
   keep(in);
   flush_what_filter_said();

@@ -3,11 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <atomic>
-#include <cerrno>
 
 #include <fcntl.h>
-#include <sys/stat.h>
-#include <sys/uio.h>
 #include <unistd.h>
 
 #include "server/config/processors.h"
@@ -28,6 +25,7 @@ constexpr std::size_t kReadThreadsPerDirMax = 8;
 constexpr std::size_t kReadThreadsMax = 64;
 constexpr std::uint64_t kProbeStrideBytes = 64 << 10;  // What sendfile moves at once.
 constexpr std::size_t kScratchBytes = 64 << 10;
+constexpr std::size_t kLargeReadBytes = 256 << 10;
 constexpr std::size_t kWrittenAtOnceMax = 512 << 10;  // By a shard: some 100 microseconds.
 
 // These threads wait for disks.  A larger machine has more readers, and devices that serve several at once.
@@ -113,31 +111,9 @@ class DirectorySync final : public SyncCall {
   const std::string& path_;
 };
 
-bool is_end_of_file(int fd, std::uint64_t position) {
-  struct stat status;
-  return ::fstat(fd, &status) == 0 && position >= static_cast<std::uint64_t>(status.st_size);
-}
-
-// Reads what the page cache has, from `position` on; nothing when not all of it is there.  Linux 5.9 and 5.10 may
-// return 0 for bytes that are not cached, as if the file ended there.
-std::optional<Result<std::size_t>> read_cached(int fd, std::uint64_t position, MutableByteView into) {
-  std::size_t done = 0;
-  while (done < into.size()) {
-    const iovec rest{into.data() + done, into.size() - done};
-    const auto count = ::preadv2(fd, &rest, 1, static_cast<off_t>(position + done), RWF_NOWAIT);
-    if (count < 0 && errno == EINTR) continue;
-    if (count < 0) return std::nullopt;
-    if (count == 0 && !is_end_of_file(fd, position + done)) return std::nullopt;
-    if (count == 0) break;
-    done += static_cast<std::size_t>(count);
-  }
-  return done;
-}
-
 bool is_cached(int fd, std::uint64_t position) {
   std::byte byte;
-  const auto found = read_cached(fd, position, {&byte, 1});
-  return found.has_value();
+  return storage::read_cached(fd, position, {&byte, 1}).has_value();
 }
 
 // Whether each stride of the range begins in the page cache, and its last byte is there, where the kernel does not tell
@@ -178,8 +154,10 @@ class ThreadedFile final : public storage::File, public std::enable_shared_from_
 
   Io<std::size_t> read(std::uint64_t position, MutableByteView into) override {
     if (may_block() || native_handle() < 0) return file_->read(position, into);
-    if (const auto cached = read_cached(native_handle(), position, into)) return *cached;
-    return read_on_pool(file_, &pool_, position, into);
+    const auto cached = storage::read_cached(native_handle(), position, into);
+    if (!cached) return read_on_pool(file_, &pool_, position, into);
+    if (*cached >= kLargeReadBytes) return after_yield(*cached);
+    return *cached;
   }
   Io<> write(std::uint64_t position, std::span<const ByteView> parts) override {
     std::uint64_t bytes = 0;
@@ -241,6 +219,11 @@ class ThreadedFile final : public storage::File, public std::enable_shared_from_
     }
     self->changes_.changed();
     co_return written;
+  }
+  // A scan of a cached segment would otherwise block the shard until its end.
+  static Task<Result<std::size_t>> after_yield(std::size_t count) {
+    co_await YieldToLoop();
+    co_return count;
   }
   static Task<Result<std::size_t>> read_on_pool(FilePtr file, Pool* pool, std::uint64_t position,
                                                 MutableByteView into) {

@@ -273,6 +273,24 @@ TEST_F(ThreadedDiskTest, AShardServesOthersWhileManyBytesAreWritten) {
   EXPECT_EQ(stored, content);
 }
 
+Task<Result<void>> scan_beside_others(ThreadedDiskTest* test, std::string* events) {
+  TaskGroup others;
+  others.spawn("others", take_turns(events));
+  OwnedBytes chunk(1 << 20);
+  for (std::size_t position = 0; position < ThreadedDiskTest::kBytes; position += chunk.size()) {
+    const auto count = co_await test->file->read(position, chunk);
+    *events += count ? 'r' : '!';
+  }
+  co_await others.close();
+  co_return ok();
+}
+
+TEST_F(ThreadedDiskTest, AShardServesOthersWhileACachedFileIsScanned) {
+  std::string events;
+  ASSERT_TRUE(*shards.start(shards.a, scan_beside_others(this, &events)));
+  EXPECT_TRUE(events.starts_with("ororor")) << events;
+}
+
 using Appended = std::vector<std::optional<Result<storage::AppendInfo>>>;
 
 Task<void> append_one(storage::Log* log, OwnedBytes* batch, std::optional<Result<storage::AppendInfo>>* result) {
