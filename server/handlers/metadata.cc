@@ -2,6 +2,7 @@
 
 #include "server/broker/cluster/auto_topic_creation.h"
 #include "server/broker/services/broker_services.h"
+#include "server/handlers/steps/listing_turn.h"
 #include "server/metadata/internal_topics.h"
 #include "server/metadata/listener_view.h"
 #include "server/metadata/metadata_cache.h"
@@ -167,6 +168,7 @@ void describe_cluster(RequestContext& ctx, const wire::MetadataRequest& request,
 // wait for them.
 Task<Response> handle(RequestContext& ctx, const wire::MetadataRequest& request) {
   if (!is_allowed_in_version(request, ctx.api_version)) co_return refuse_all(request, ErrorCode::INVALID_REQUEST);
+  if (asks_all(request, ctx.api_version)) co_await take_listing_turn(ctx);
   Response response;
   const TopicsImage& topics = ctx.image().topics;
   const ListenerView view(ctx.image(), ctx.session().listener_name);

@@ -60,10 +60,8 @@ void print_welcome(const Node& node, const BrokerConfig& config) {
 // Returns when the node has to stop: after a stop signal, or for an upgrade that has passed its check.
 void serve_until_signal(Node& node, InPlaceUpgrade& upgrade, sigset_t signals) {
   sigaddset(&signals, SIGUSR2);
-  for (;;) {
-    int signal = 0;
-    ::sigwait(&signals, &signal);
-    if (signal != SIGUSR2) return notify("STOPPING=1");
+  for (SignalWait wait(signals);;) {
+    if (wait.next() != SIGUSR2) return notify("STOPPING=1");
     if (Handover* const handover = upgrade.prepare(node.ports())) {
       notify("STATUS=Upgrading in place");
       return node.listeners().keep_sockets(*handover);

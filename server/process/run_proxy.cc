@@ -50,14 +50,6 @@ class Reloader {
   bool has_changed_ = false;  // In the last check.
 };
 
-// Returns one of the signals, or -1 if none has arrived within `interval`.  Zero sets no limit.
-int next_signal(const sigset_t& signals, std::chrono::milliseconds interval) {
-  if (interval.count() == 0) return ::sigwaitinfo(&signals, nullptr);
-  const auto seconds = std::chrono::floor<std::chrono::seconds>(interval);
-  const timespec limit{seconds.count(), std::chrono::nanoseconds(interval - seconds).count()};
-  return ::sigtimedwait(&signals, nullptr, &limit);
-}
-
 int start_and_serve_proxy(const ProxyArguments& arguments) {
   sigset_t signals = stop_signals();
   sigaddset(&signals, SIGHUP);
@@ -73,9 +65,9 @@ int start_and_serve_proxy(const ProxyArguments& arguments) {
   }
   notify("READY=1");
   Reloader reloader(file, proxy);
-  for (;;) {
+  for (SignalWait wait(signals);;) {
     proxy.check_addresses();
-    const int signal = next_signal(signals, proxy.settings().reload_interval);
+    const int signal = wait.next(proxy.settings().reload_interval);
     if (signal == SIGTERM || signal == SIGINT) break;
     if (signal == SIGHUP) reloader.reload();
     if (signal == SIGUSR2) log_warn("Ignored SIGUSR2: a proxy cannot be upgraded in place. Restart it instead");

@@ -1,12 +1,15 @@
 #include "server/process/service_process.h"
 
+#include <algorithm>
 #include <system_error>
 
+#include <malloc.h>
 #include <pthread.h>
 #include <sys/resource.h>
 
 #include "server/process/configuration_file.h"
 #include "server/process/thread_limits.h"
+#include "server/runtime/cpu_account.h"
 #include "server/runtime/log.h"
 #include "server/runtime/service_manager.h"
 
@@ -27,6 +30,28 @@ void prepare_to_serve(const sigset_t& signals) {
   raise_limit(RLIMIT_NOFILE);  // Every partition and every connection needs file descriptors.
   raise_limit(RLIMIT_NPROC);
   ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+}
+
+int SignalWait::next(std::chrono::milliseconds limit) {
+  constexpr std::chrono::milliseconds kLimitMax = std::chrono::years(1);  // A longer one could overflow.
+  const auto end = limit.count() == 0 ? Steady::time_point::max() : Steady::now() + std::min(limit, kLimitMax);
+  do {
+    if (next_trim_ <= Steady::now()) trim_heap();
+    const std::chrono::nanoseconds wait = std::max(std::min(end, next_trim_) - Steady::now(), Steady::duration::zero());
+    const auto seconds = std::chrono::floor<std::chrono::seconds>(wait);
+    const timespec time{seconds.count(), (wait - seconds).count()};
+    if (const int signal = ::sigtimedwait(&signals_, nullptr, &time); signal > 0) return signal;
+  } while (Steady::now() < end);
+  return -1;
+}
+
+// Other threads may wait for the heap meanwhile, so this gets about a thousandth of the time at most.
+void SignalWait::trim_heap() {
+  constexpr int kPauseFactor = 1000;
+  const auto before = CpuAccount::thread_time();
+  ::malloc_trim(0);
+  const auto cost = CpuAccount::thread_time() - before;
+  next_trim_ = Steady::now() + std::max<Steady::duration>(kPauseFactor * cost, kTrimIntervalMin);
 }
 
 void notify(std::string_view state) {

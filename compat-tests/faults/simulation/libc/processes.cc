@@ -90,14 +90,6 @@ int sigtimedwait(const sigset_t* signals, siginfo_t* details, const timespec* ti
   return finish(this_process().wait_for_sigterm(deadline) ? SIGTERM : -EAGAIN);
 }
 
-int sigwaitinfo(const sigset_t* signals, siginfo_t* details) { return ::sigtimedwait(signals, details, nullptr); }
-
-int sigwait(const sigset_t* signals, int* number) {
-  SYSTEM_CALL(sigwait, signals, number);
-  *number = ::sigwaitinfo(signals, nullptr);
-  return 0;
-}
-
 int getrlimit(int resource, rlimit* limit) noexcept {
   SYSTEM_CALL(getrlimit, resource, limit);
   const rlim_t value =
