@@ -116,6 +116,7 @@ FetchSessionRequest session_of(RequestContext& ctx, const Request& request) {
       partition.fetch_offset = Offset{request_partition.fetch_offset};
       partition.partition_max_bytes = request_partition.partition_max_bytes;
       partition.log_start_offset = Offset{request_partition.log_start_offset};
+      partition.high_watermark = Offset{request_partition.high_watermark};
       partition.current_leader_epoch = given(request_partition.current_leader_epoch);
       partition.last_fetched_epoch = given(request_partition.last_fetched_epoch);
     }

@@ -1,5 +1,7 @@
 #include "storage/log/batch_verifier.h"
 
+#include <algorithm>
+
 #include "storage/log/unprotected_fields.h"
 
 namespace muir::storage {
@@ -50,7 +52,9 @@ Task<Result<std::optional<Epoch>>> find_lost_epoch(FilePtr file, BatchRange rang
 }
 
 Task<Result<Verdict>> verify_batches(FilePtr file, BatchRange range) {
-  BatchScanner scanner(file, range.begin, range.file_end, kChunkBytes);
+  const std::size_t bytes_with_next_header = range.end - range.begin + wire::kBatchHeaderBytes;
+  BatchScanner scanner(file, range.begin, range.file_end,
+                       std::clamp(bytes_with_next_header, BatchScanner::kLookupChunkBytes, kChunkBytes));
   Verdict verdict{range.begin, false, kNoOffset};
   std::optional<ScannedBatch> last;  // Its own bytes are right; whether its offsets are, the next one shows.
   std::optional<Offset> end_before_last;

@@ -52,7 +52,7 @@ bool compresses_slowly(const LogConfig& config) {
 }
 
 // How much of `records` may be unfolded on a shard.  Nothing: it is to be done aside at once, since there will be more.
-std::optional<std::size_t> unfolded_here_max(ByteView records, const LogConfig& config) {
+std::optional<std::size_t> unfolded_here_max(ByteView records, const LogConfig& config, std::size_t compressed_max) {
   using wire::CompressionType;
   const auto batch = wire::BatchView::parse(records);
   if (!batch || !batch->compression_is_known()) return kUnfoldedHereMax;
@@ -62,7 +62,7 @@ std::optional<std::size_t> unfolded_here_max(ByteView records, const LogConfig& 
   if (from == CompressionType::gzip) max = kGzipUnfoldedHereMax;
   if (from != to) max = compresses_slowly(config) ? kSlowlyRewrittenHereMax : kRewrittenHereMax;
   const bool stays_plain = from == CompressionType::none && to == from;
-  if (records.size() > (stays_plain ? kPlainHereMax : max)) return std::nullopt;
+  if (records.size() > (stays_plain ? kPlainHereMax : std::min(max, compressed_max))) return std::nullopt;
   return max;
 }
 
@@ -186,7 +186,9 @@ Task<Result<void>> LogAppender::validate_at(Offset next_offset, Epoch leader_epo
   target.ignores_batch_size = !target.from_client && is_control_batch(records);  // Or its transaction never ends.
   RecordRejection refusal;
   Result<void> validated = Errc::record_too_large;
-  const auto here_max = unfolded_here_max(records, state_.config);
+  const auto here_max = unfolded_here_max(records, state_.config, compressed_here_bytes_max_);
+  // The estimate rises slowly, so that it follows records that compress less.
+  if (records.size() > compressed_here_bytes_max_) compressed_here_bytes_max_ += 1 + compressed_here_bytes_max_ / 256;
   if (here_max) {
     target.unfolded_bytes_max = *here_max;
     validated = validate(records, state_.config, target, batches, refusal);
@@ -195,6 +197,7 @@ Task<Result<void>> LogAppender::validate_at(Offset next_offset, Epoch leader_epo
   if (!validated && validated.error() == Errc::record_too_large && may_unfold_further) {
     const auto aside = co_await validate_aside(records, target, batches, refusal);
     validated = aside;
+    if (validated && here_max) compressed_here_bytes_max_ = records.size() - records.size() / 8;
   }
   if (!validated) append.rejection = std::move(refusal);
   co_return validated;

@@ -88,6 +88,8 @@ class LogAppender {
   LogState& state_;
   LogFlusher& flusher_;
   TransactionGuards guards_;
+  // A compressed batch above this size is probably too large for the shard, and would be decompressed twice.
+  std::size_t compressed_here_bytes_max_ = SIZE_MAX;
 };
 
 }  // namespace muir::storage

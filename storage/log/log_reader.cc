@@ -207,7 +207,8 @@ std::optional<LogSlice> LogReader::read_from_memory(Offset from, std::uint64_t b
   if (!file.await_ready()) return std::nullopt;
   auto pinned = file.await_resume();
   if (!pinned) return std::nullopt;
-  return LogSlice{{std::move(*pinned), *start, *end - *start}, from, segment.base_offset()};
+  const std::uint32_t size = *end - *start;
+  return LogSlice{{std::move(*pinned), *start, size}, from, segment.base_offset(), size, end_offset < upper_bound};
 }
 
 Task<Result<LogSlice>> LogReader::read_from_disk(Offset from, std::uint64_t bytes_max, bool at_least_one_batch,
@@ -237,7 +238,6 @@ Task<Result<LogSlice>> LogReader::read_from_disk(Offset from, std::uint64_t byte
       is_batch_at_upper_bound = *beyond && (*beyond)->header.base_offset >= upper_bound;
     }
     const std::uint32_t start = (*first)->position;
-    const Offset base_offset = (*first)->base_offset;
     if (limit <= start) co_return LogSlice{{nullptr, start, 0}, from, segment->base_offset()};
     std::uint64_t end = limit;
     Offset next_offset = kNoOffset;
@@ -257,10 +257,13 @@ Task<Result<LogSlice>> LogReader::read_from_disk(Offset from, std::uint64_t byte
     }
     // The segment was truncated or compacted meanwhile, so these positions are out of date.
     if (state_.positions.clearings() != clearings) co_return LogSlice{{}, from};
-    if (end == start) co_return LogSlice{{nullptr, start, 0}, from, segment->base_offset()};
+    LogSlice slice{
+        {nullptr, start, end - start}, from, segment->base_offset(), limit - start, end_offset < upper_bound};
+    if (end == start) co_return slice;
     const auto file = co_await segment->file();
     if (!file) co_return read_failed(*segment, from, file.error());
-    LogSlice slice{{*file, start, end - start}, base_offset, segment->base_offset()};
+    slice.bytes.file = *file;
+    slice.base_offset = (*first)->base_offset;
     auto checked = co_await hand_out(segment, end_offset, std::move(slice), from);
     // The next read trusts this position, so it is kept only if the batches before it are verified.
     const bool is_whole = checked && checked->bytes.size_bytes == end - start;

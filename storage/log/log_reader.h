@@ -13,9 +13,11 @@ namespace muir::storage {
 
 // Whole batches to be sent, and where they begin.
 struct LogSlice {
-  FileSlice bytes;                 // Empty (no file) when there is nothing to read yet.
-  Offset base_offset = kNoOffset;  // Of the first batch; may be below the offset that was asked for.
-  Offset segment = kNoOffset;      // The base offset of the segment that was looked into; -1: none was.
+  FileSlice bytes;                   // Empty (no file) when there is nothing to read yet.
+  Offset base_offset = kNoOffset;    // Of the first batch; may be below the offset that was asked for.
+  Offset segment = kNoOffset;        // The base offset of the segment that was looked into; -1: none was.
+  std::uint64_t readable_bytes = 0;  // The size that `bytes` would have without a limit.
+  bool has_later_segment = false;    // The upper bound of the read is beyond this segment.
 };
 
 // A record's place by its time, as ListOffsets answers it.

@@ -49,6 +49,35 @@ TEST(Log, LooksAsideAtABatchThatUnfoldsToMuch) {
   EXPECT_EQ(bench.log->log_end_offset(), Offset{5});
 }
 
+TEST(Log, ExpectsMoreLargeBatchesAfterOneButNotForEver) {
+  LogBench bench;
+  bench.open();
+  const auto uses_pool = [&bench](auto value_bytes) {
+    const int before = bench.disk.asides();
+    EXPECT_TRUE(bench.append({.value_bytes = value_bytes, .compression = wire::CompressionType::gzip}));
+    return bench.disk.asides() > before;
+  };
+  constexpr std::uint16_t kNearLimit = 65'000, kAboveLimit = 65'535;
+  EXPECT_FALSE(uses_pool(kNearLimit));
+  EXPECT_TRUE(uses_pool(kAboveLimit));
+  EXPECT_TRUE(uses_pool(kNearLimit));
+  for (int i = 0; i < 50; ++i) uses_pool(kNearLimit);
+  EXPECT_FALSE(uses_pool(kNearLimit));
+}
+
+TEST(Log, FillsALargeReadWithOldRecordsAndTellsWhatIsLeft) {
+  LogBench bench;
+  bench.open();
+  for (int i = 0; i < 8; ++i) ASSERT_TRUE(bench.append({.value_bytes = 500'000}));
+  bench.close();
+  bench.open(true);
+  const auto slice = bench.log->reader().read(Offset{0}, 3'100'000, true, Offset{7}).get();
+  ASSERT_TRUE(slice);
+  EXPECT_EQ(slice->bytes.size_bytes, bench.log->size_bytes() / 8 * 6);
+  EXPECT_EQ(slice->readable_bytes, bench.log->size_bytes() / 8 * 7);
+  EXPECT_FALSE(slice->has_later_segment);
+}
+
 TEST(Log, CompressesAsideWhatIsLarge) {
   LogBench bench;
   bench.config.compression = wire::CompressionType::gzip;

@@ -17,18 +17,16 @@ bool is_expired(const ProducerEntry& entry, std::int64_t now_ms, std::int64_t ex
 }  // namespace
 
 ProducerChanges::Change& ProducerChanges::change_of(ProducerId producer_id) {
-  const auto known = std::find_if(changes_.begin(), changes_.end(),
-                                  [&](const Change& change) { return change.after.producer_id == producer_id; });
-  if (known != changes_.end()) return *known;
-
-  Change change;
+  const auto [place, is_new] = changes_.try_emplace(producer_id);
+  Change& change = place->second;
+  if (!is_new) return change;
   if (const ProducerEntry* entry = state_.find(producer_id)) change.before = *entry;
   change.after.producer_id = producer_id;
   change.after.producer_epoch = change.before.producer_epoch;
   change.after.coordinator_epoch = change.before.coordinator_epoch;
   change.after.last_timestamp = change.before.last_timestamp;
   change.after.current_txn_first_offset = change.before.current_txn_first_offset;
-  return changes_.emplace_back(std::move(change));
+  return change;
 }
 
 Result<void> ProducerChanges::add(const BatchHeader& batch, const std::optional<EndTxnMarker>& marker) {
@@ -109,9 +107,9 @@ const BatchMetadata* ProducerState::find_duplicate(const BatchHeader& batch) con
 }
 
 void ProducerState::apply(const ProducerChanges& changes, std::vector<AbortedTxn>* aborted) {
-  for (const ProducerChanges::Change& change : changes.changes_) {
-    ProducerEntry& entry = producers_[change.after.producer_id];
-    entry.producer_id = change.after.producer_id;
+  for (const auto& [producer_id, change] : changes.changes_) {
+    ProducerEntry& entry = producers_[producer_id];
+    entry.producer_id = producer_id;
     entry.merge(change.after);
   }
   for (const PartitionTxn& txn : changes.started_) ongoing_[txn.first_offset] = txn;
@@ -163,6 +161,7 @@ void ProducerState::log_start_moved(Offset log_start_offset) {
 
 void ProducerState::remove_expired(std::int64_t now_ms, std::int64_t expiration_ms) {
   std::erase_if(producers_, [&](const auto& producer) { return is_expired(producer.second, now_ms, expiration_ms); });
+  if (producers_.bucket_count() > 4 * producers_.size()) producers_.rehash(0);
 }
 
 void ProducerState::note_append(ProducerId producer_id, std::int64_t now_ms) {

@@ -49,7 +49,7 @@ class ProducerChanges {
 
   const ProducerState& state_;
   AppendOrigin origin_;
-  std::vector<Change> changes_;
+  std::map<ProducerId, Change> changes_;
   std::vector<PartitionTxn> started_;
   std::vector<PartitionTxn> completed_;
 };

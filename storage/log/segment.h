@@ -103,10 +103,10 @@ class Segment {
   bool is_check_due(std::int64_t now_ms, bool is_active) const { return changes_.is_check_due(now_ms, is_active); }
   // If another program has written to the file, nothing counts as fresh or verified any more.
   Task<void> check_for_changes(std::int64_t now_ms);
-  // Of the whole batches [begin, end), how far they are what was written: the end of a batch, which may be lower than
-  // `end` also because not everything is verified at once.  Computes CRCs, unless it has since the bytes came into
-  // memory.  `segment_end_offset`: where the next segment, or what is appended next, begins.  Fails with corrupt_batch
-  // when the first is wrong.  Without `epochs` it does not check leader epochs, and does not remember the result.
+  // Returns the position up to which the whole batches [begin, end) are intact.  Computes CRCs, unless it has since the
+  // bytes came into memory.  `segment_end_offset`: where the next segment, or what is appended next, begins.  Fails
+  // with corrupt_batch when the first is wrong.  Without `epochs` it does not check leader epochs, and does not
+  // remember the result.
   // `first_offset_min`: the lowest base offset that the first batch can have, if the caller has not read its header.
   Task<Result<std::uint32_t>> verified_end(std::uint32_t begin, std::uint32_t end, Offset segment_end_offset,
                                            const LeaderEpochs* epochs = nullptr, Offset first_offset_min = kNoOffset);

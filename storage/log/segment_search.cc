@@ -12,7 +12,6 @@ namespace muir::storage {
 namespace {
 
 constexpr std::size_t kCopyChunkBytes = 1 << 20;
-constexpr std::uint32_t kVerifiedAtOnceBytes = 1 << 20;  // A reader of old records is given no more at a time.
 
 // Named like a file that compaction left unfinished, so Muir and Apache Kafka remove it after a crash.
 std::string prefix_path(const std::string& segment_path) {
@@ -189,8 +188,7 @@ Task<Result<std::uint32_t>> Segment::verified_end(std::uint32_t begin, std::uint
   const auto forgotten = co_await forget_evicted(**file, begin, end, size_bytes_, verified_);
   if (!forgotten) co_return forgotten.error();
   if (verified_.covers(begin, end)) co_return end;
-  const std::uint32_t range_end = std::min(end, begin + kVerifiedAtOnceBytes);
-  const BatchRange range{begin, range_end, size_bytes_, base_offset_, segment_end_offset, epochs, first_offset_min};
+  const BatchRange range{begin, end, size_bytes_, base_offset_, segment_end_offset, epochs, first_offset_min};
   const auto verdict = co_await verify_batches(*file, range);
   if (!verdict) co_return verdict.error();
   if (verdict->good_end == begin) co_return damaged(begin, Errc::corrupt_batch);

@@ -35,6 +35,7 @@ struct FetchPartition {
   std::optional<Epoch> last_fetched_epoch;    // Given: the leader looks for divergence (KIP-595).
   FetchSlotId slot = 0;                       // Set by the FetchContext, like `turn`.
   std::uint64_t turn = 0;                     // Partitions are read in ascending order of it.
+  Offset high_watermark{INT64_MAX};           // The wait of a follower ends when the leader has a higher one.
 };
 
 }  // namespace muir::server

@@ -11,6 +11,8 @@ namespace {
 
 using Items = std::vector<FetchItem*>;
 
+constexpr std::size_t kReadMicroseconds = 4;
+
 // The items that satisfy `wanted`, by the index of their home shard.
 template <class Predicate>
 std::vector<Items> by_home(const HostedReplicas& replicas, std::vector<FetchItem>& items, Predicate wanted) {
@@ -58,7 +60,6 @@ Task<void> read_at_home(const Round& round, ShardReplicas& home, HomeWatches& wa
   watches.forget(round.forgotten);
   std::uint64_t bytes_left = plan.bytes_max;
   bool at_least_one_batch = true;
-  constexpr std::size_t kReadMicroseconds = 4;
   TurnBudget budget;
   for (FetchItem* item : items) {
     if (budget.is_spent(kReadMicroseconds)) co_await budget.next();
@@ -115,45 +116,18 @@ void keep_within(std::uint64_t bytes_max, std::vector<FetchItem>& items) {
   }
 }
 
-// The first whole batch from `offset` on, whatever its size.
-Task<Result<PartitionRead>> read_one_batch(Partition& partition, Offset offset, const FetchReader& reader) {
-  PartitionFetch fetch;
-  fetch.fetch_offset = offset;
-  fetch.at_least_one_batch = true;
-  fetch.counts_as_fetch = false;
-  fetch.only_locates = true;
-  co_return co_await partition.reader().read(fetch, reader);
-}
-
-// The offset up to which `reader` may read.
-Offset end_for(const FetchReader& reader, const Partition& partition, const PartitionRead& read) {
-  if (reader.isolation == FetchIsolation::log_end) return partition.log().log_end_offset();
-  return reader.isolation == FetchIsolation::txn_committed ? read.last_stable_offset : read.high_watermark;
-}
-
-// How much of `min_bytes` one partition has to read.
-Task<std::uint64_t> available_bytes(std::shared_ptr<Partition> partition, const FetchItem& item, FetchReader reader,
-                                    std::uint64_t min_bytes) {
-  const auto first = co_await read_one_batch(*partition, item.wanted.fetch_offset, reader);
-  if (!first || first->records.size_bytes == 0) co_return 0;
-  const auto last = co_await read_one_batch(*partition, end_for(reader, *partition, *first) + -1, reader);
-  if (!last || last->records.size_bytes == 0) co_return item.answer.read.records.size_bytes;
-  if (last->records.file != first->records.file) co_return min_bytes;  // Of a later segment.
-  const std::uint64_t bytes = last->records.position + last->records.size_bytes - first->records.position;
-  const auto partition_bytes_max = static_cast<std::uint64_t>(std::max(0, item.wanted.partition_max_bytes));
-  co_return std::max(item.answer.read.records.size_bytes, std::min(bytes, partition_bytes_max));
-}
-
 Task<std::uint64_t> available_at_home(const FetchPlan& plan, std::size_t home, const Items& items,
                                       std::uint64_t min_bytes) {
   std::uint64_t bytes = 0;
-  constexpr std::size_t kTwoReadsMicroseconds = 8;
   TurnBudget budget;
   for (const FetchItem* item : items) {
     if (bytes >= min_bytes) break;
-    if (budget.is_spent(kTwoReadsMicroseconds)) co_await budget.next();
+    if (budget.is_spent(kReadMicroseconds)) co_await budget.next();
     const auto partition = plan.replicas->on(home).get(item->key);
-    if (partition) bytes += co_await available_bytes(*partition, *item, plan.reader, min_bytes);
+    if (!partition) continue;
+    const PartitionFetch fetch{.fetch_offset = item->wanted.fetch_offset, .only_locates = true};
+    const auto read = co_await (*partition)->reader().read(fetch, plan.reader);
+    if (read) bytes += available_bytes(item->wanted, *read, min_bytes);
   }
   co_return bytes;
 }
@@ -213,6 +187,12 @@ Task<void> read_remote(const FetchPlan& plan, std::vector<FetchItem>& items) {
   co_await reads.close();
   keep_within_partition_limits(items);
   keep_within(plan.bytes_max, items);
+}
+
+std::uint64_t available_bytes(const FetchPartition& wanted, const PartitionRead& read, std::uint64_t min_bytes) {
+  if (read.has_later_segment) return min_bytes;
+  const auto partition_bytes_max = static_cast<std::uint64_t>(std::max(0, wanted.partition_max_bytes));
+  return std::max(read.records.size_bytes, std::min(read.readable_bytes, partition_bytes_max));
 }
 
 Task<bool> has_backlog(const FetchPlan& plan, std::vector<FetchItem>& items, std::uint64_t min_bytes) {

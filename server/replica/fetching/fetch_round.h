@@ -43,9 +43,12 @@ Task<void> read_stale(const FetchPlan& plan, std::vector<FetchItem>& items, bool
 // Reads the items that await the remote store, all at once.  Each reserves its limit of bytes beforehand.
 Task<void> read_remote(const FetchPlan& plan, std::vector<FetchItem>& items);
 
-// Whether there are `min_bytes` to read, returned or not: a batch that does not fit into the response counts up to the
-// limit of its partition.  Also true if a partition has records in a later segment than that of the fetch offset. Kafka
-// does not let a reader with a backlog wait.
+// Returns how much of `min_bytes` a partition has, returned or not: a batch that does not fit into the response counts
+// up to the limit of its partition.  Records in a later segment count as `min_bytes`, because Kafka does not let a
+// reader with a backlog wait.
+std::uint64_t available_bytes(const FetchPartition& wanted, const PartitionRead& read, std::uint64_t min_bytes);
+
+// Returns whether items that were not read have `min_bytes` in that sense.
 Task<bool> has_backlog(const FetchPlan& plan, std::vector<FetchItem>& items, std::uint64_t min_bytes);
 
 }  // namespace muir::server

@@ -10,20 +10,20 @@ namespace muir::server {
 namespace {
 
 // Whether the fetch responds now: there is enough, or waiting would not improve the response.
-Task<bool> is_satisfied(const FetchPlan& plan, std::vector<FetchItem>& items, bool has_idle_partitions) {
-  std::int64_t bytes = 0;
+bool is_satisfied(const FetchPlan& plan, const std::vector<FetchItem>& items, bool has_idle_partitions) {
+  const auto min_bytes = static_cast<std::uint64_t>(std::max<std::int64_t>(0, plan.min_bytes));
+  std::uint64_t bytes = 0;
   bool has_readable = has_idle_partitions;
   for (const FetchItem& item : items) {
     if (item.is_refused) continue;
     const PartitionRead& read = item.answer.read;
-    if (item.answer.error || read.diverging_epoch || read.preferred_read_replica != kNoNode) co_return true;
-    if (read.is_remote && read.records.size_bytes > 0) co_return true;
-    bytes += static_cast<std::int64_t>(read.records.size_bytes);
+    if (item.answer.error || read.diverging_epoch || read.preferred_read_replica != kNoNode) return true;
+    if (read.is_remote && read.records.size_bytes > 0) return true;
+    if (plan.reader.follower != kNoNode && item.wanted.high_watermark < read.high_watermark) return true;
+    bytes += available_bytes(item.wanted, read, min_bytes);
     has_readable = true;
   }
-  if (!has_readable || bytes >= plan.min_bytes) co_return true;
-  if (bytes == 0) co_return false;  // The first batch is returned whatever its size: there is none.
-  co_return co_await has_backlog(plan, items, static_cast<std::uint64_t>(plan.min_bytes));
+  return !has_readable || bytes >= min_bytes;
 }
 
 FetchItem admit(const FetchPartition& wanted, const FetchAdmission& admission) {
@@ -92,8 +92,7 @@ Task<Instant::duration> wait_for_bytes(const FetchQuery& query, const FetchPlan&
   const std::size_t items_max = query.reader.follower == kNoNode ? SIZE_MAX : items.size() + kWokenForFollowerMax;
   Instant::duration waited{};
   for (bool in_time = plan.may_wait; in_time && !wait.is_cancelled() && items.size() <= items_max;) {
-    const bool is_enough = co_await is_satisfied(plan, items, context.has_idle_partitions());
-    if (is_enough) break;
+    if (is_satisfied(plan, items, context.has_idle_partitions())) break;
     const RaisedLevel waiting(Level::waiting_fetches);
     const Instant began = clock.now();
     const Instant deadline = arrived + hurry.limit(query.max_wait);

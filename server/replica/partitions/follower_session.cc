@@ -22,6 +22,7 @@ void add_partition(const PartitionKey& key, const FollowerSession::Wanted& wante
   partition.last_fetched_epoch = wanted.position.last_fetched_epoch.value;
   partition.log_start_offset = wanted.position.log_start_offset.value;
   partition.partition_max_bytes = bytes_max;
+  if (wanted.position.high_watermark) partition.high_watermark = wanted.position.high_watermark->value;
 }
 
 void add_forgotten(const PartitionKey& key, wire::FetchRequest& request) {

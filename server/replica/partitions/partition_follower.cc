@@ -54,8 +54,12 @@ bool PartitionFollower::follows_in(Epoch leader_epoch) const {
 std::optional<FollowPosition> PartitionFollower::follow_position() const {
   if (core_.stopped || core_.state.role() != storage::ReplicaRole::follower || core_.state.leader() < NodeId{0})
     return std::nullopt;
-  return FollowPosition{core_.state.leader(), core_.state.leader_epoch(), core_.log->log_end_offset(),
-                        core_.log->leader_epochs().latest_epoch().value_or(kNoEpoch), core_.log->log_start_offset()};
+  const storage::Log& log = *core_.log;
+  FollowPosition position{core_.state.leader(), core_.state.leader_epoch(), log.log_end_offset(),
+                          log.leader_epochs().latest_epoch().value_or(kNoEpoch), log.log_start_offset()};
+  if (core_.moves < has_consumer_until_move_ && log.high_watermark() < log.log_end_offset() && is_in_isr(core_))
+    position.high_watermark = log.high_watermark();
+  return position;
 }
 
 bool PartitionFollower::is_throttled() const {

@@ -16,6 +16,7 @@ struct FollowPosition {
   Offset fetch_offset;
   Epoch last_fetched_epoch = kNoEpoch;  // Of the last record; none in an empty log.
   Offset log_start_offset;
+  std::optional<Offset> high_watermark;  // Set if consumers wait here for a higher one.
 
   bool operator==(const FollowPosition&) const = default;
 };
@@ -30,6 +31,8 @@ class PartitionFollower {
 
   // Returns where the next fetch begins, or nothing if this replica follows nobody.
   std::optional<FollowPosition> follow_position() const;
+  // Makes the next fetches ask the leader for each new high watermark at once.
+  void note_consumer() { has_consumer_until_move_ = core_.moves + kMovesAfterConsumer; }
   // Whether the quota of followers applies: this replica is throttled and not in sync.
   bool is_throttled() const;
   // Whether the records of the leader have to wait for that quota.
@@ -59,6 +62,9 @@ class PartitionFollower {
   bool is_rebuilding() const { return rebuilds_in_ == core_.state.leader_epoch(); }
 
  private:
+  // A waiting consumer reads again after each move, so this many without a read mean that none is left.
+  static constexpr std::uint64_t kMovesAfterConsumer = 64;
+
   bool follows_in(Epoch leader_epoch) const;
   Task<void> rebuild(Epoch leader_epoch, Offset leader_log_start);
   Task<void> note_restart();
@@ -66,6 +72,7 @@ class PartitionFollower {
 
   PartitionCore& core_;
   PartitionFailures& failures_;
+  std::uint64_t has_consumer_until_move_ = 0;
   std::optional<Epoch> rebuilds_in_;
   std::optional<Epoch> agrees_in_;                      // The leader of this epoch has accepted the end of the log.
   std::optional<std::pair<Epoch, Instant>> objection_;  // The first since then.

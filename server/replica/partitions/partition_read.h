@@ -77,6 +77,8 @@ struct PartitionRead {
   Offset last_stable_offset = kNoOffset;
   Offset log_start_offset = kNoOffset;
   storage::FileSlice records;
+  std::uint64_t readable_bytes = 0;  // Both as in storage::LogSlice.
+  bool has_later_segment = false;
   // Nothing unless the isolation is txn_committed, as Kafka's null.
   std::optional<std::vector<AbortedTransaction>> aborted_transactions;
   std::optional<storage::EpochEnd> diverging_epoch;  // The reader's log went another way: no records (KIP-595).

@@ -19,8 +19,6 @@
 namespace muir::server {
 namespace {
 
-constexpr std::uint64_t kAnySize = std::uint64_t{1} << 40;  // Of a slice: beyond the end of every segment.
-
 constexpr std::uint64_t kDecryptedPerTurnBytes = 64 << 10;  // The shard serves others after a larger read.
 
 // Returns `slice` with its records as a client gets them.
@@ -46,28 +44,19 @@ std::vector<AbortedTransaction> as_told(const std::vector<storage::AbortedTxn>& 
   return aborted;
 }
 
-// What a read_committed reader of `slice` is told.  How far Kafka looks depends on the bytes that were asked for and
-// are there, not on the whole batches among them: it sends the beginning of the next one too.  Must be called in the
-// turn in which the slice was read, so that the first look-up uses the indexes that belong to its records.
-Task<Result<std::vector<AbortedTransaction>>> aborted_transactions(storage::Log* log, storage::LogSlice slice,
-                                                                   Offset from, std::uint64_t bytes_max, Offset upper) {
-  storage::LogSlice widest = slice;
-  widest.bytes.size_bytes = kAnySize;
-  const auto any = co_await log->reader().aborted_transactions_in(widest, from);
-  if (!any) co_return any.error();
-  if (any->empty()) co_return std::vector<AbortedTransaction>{};
-  const bool is_short = slice.bytes.size_bytes < bytes_max;
-  const std::uint64_t wanted_bytes = is_short ? kAnySize : 1;
-  const auto available = co_await log->reader().read(from, wanted_bytes, true, upper);
-  if (!available) co_return available.error();
-  // If the cleaner has replaced the segment meanwhile, the slice's position means nothing in the new one.  Readers
-  // ignore the transactions that begin after their records.
-  if (slice.bytes.file && available->bytes.file != slice.bytes.file) co_return as_told(*any);
-  if (is_short && available->segment == slice.segment)
-    slice.bytes.size_bytes = std::max(slice.bytes.size_bytes, std::min(bytes_max, available->bytes.size_bytes));
-  const auto txns = co_await log->reader().aborted_transactions_in(slice, from);
-  if (!txns) co_return txns.error();
-  co_return as_told(*txns);
+// Returns the aborted transactions for a read_committed reader of `slice`.  Kafka also counts the part of the next
+// batch that fits into `bytes_max`.  Must be awaited in the turn in which the slice was read, so that it uses the
+// indexes that belong to its records.
+storage::Io<std::vector<storage::AbortedTxn>> aborted_transactions(storage::Log& log, storage::LogSlice slice,
+                                                                   const PartitionFetch& fetch) {
+  slice.bytes.size_bytes = std::max(slice.bytes.size_bytes, std::min(fetch.bytes_max, slice.readable_bytes));
+  return log.reader().aborted_transactions_in(slice, fetch.fetch_offset);
+}
+
+void set_records(PartitionRead& read, storage::LogSlice slice) {
+  read.records = std::move(slice.bytes);
+  read.readable_bytes = slice.readable_bytes;
+  read.has_later_segment = slice.has_later_segment;
 }
 
 // After a crash a tiered log can begin before its first epoch, until the list of its remote segments is read.
@@ -133,6 +122,7 @@ Task<Result<PartitionRead>> PartitionReader::read(PartitionFetch fetch, FetchRea
   const Offset requested = fetch.fetch_offset;
   if (!pass_gaps(*core_.log, reader, fetch)) co_return ReplicaErrc::kafka_storage_error;
   if (!fetch.only_locates) count_event(core_.id.key.topic_id, TopicEvent::fetches);
+  if (!core_.state.is_leader()) core_.partition.follower().note_consumer();
 
   // All as it was before the read: what is appended meanwhile must not make a follower look late.
   PartitionRead answer;
@@ -159,8 +149,7 @@ Task<Result<PartitionRead>> PartitionReader::read(PartitionFetch fetch, FetchRea
                                              upper_bound(reader.isolation));
     if (slice && reader.isolation == FetchIsolation::txn_committed) {
       const std::uint64_t truncations = log->tiering().truncations();
-      auto aborted = co_await aborted_transactions(log.get(), *slice, fetch.fetch_offset, fetch.bytes_max,
-                                                   upper_bound(reader.isolation));
+      const auto aborted = co_await aborted_transactions(*log, *slice, fetch);
       // After a move to another directory the old indexes may be deleted, and the new ones describe other segments.
       // Local retention removes indexes too, and a repair rebuilds them.
       if (log != core_.log || truncations != log->tiering().truncations() ||
@@ -168,7 +157,7 @@ Task<Result<PartitionRead>> PartitionReader::read(PartitionFetch fetch, FetchRea
         co_return co_await read(fetch, reader);
       if (!aborted) co_await core_.partition.recopier().rebuild_transaction_index();
       if (!aborted) co_return failures_.failed(aborted.error());
-      answer.aborted_transactions = std::move(*aborted);
+      answer.aborted_transactions = as_told(*aborted);
     }
     if (slice && log->encryption() != nullptr && !fetch.only_locates)
       slice = co_await decrypted(log.get(), std::move(*slice), fetch.at_least_one_batch);
@@ -181,7 +170,7 @@ Task<Result<PartitionRead>> PartitionReader::read(PartitionFetch fetch, FetchRea
       if (!recovered) co_return recovered.error();
       co_return co_await read(fetch, reader);
     }
-    answer.records = std::move(slice->bytes);
+    set_records(answer, std::move(*slice));
     if (reader.follower != kNoNode && fetch.counts_as_fetch) {
       if (!core_.has_led_since(leader_epoch))
         co_return ReplicaErrc::not_leader_or_follower;  // The logs may differ now.
@@ -232,7 +221,7 @@ void PartitionReader::throttle(const FetchReader& reader, PartitionRead& answer)
   if (core_.host.quotas == nullptr) return;
   ReplicationQuota& quota = core_.host.quotas->leader;
   const Instant now = core_.host.shard.clock().now();
-  if (!core_.state.isr().contains(reader.follower) && quota.is_exceeded(now)) answer.records = {};
+  if (!core_.state.isr().contains(reader.follower) && quota.is_exceeded(now)) set_records(answer, {});
   quota.record(answer.records.size_bytes, now);
 }
 
