@@ -12,19 +12,22 @@ import os
 import pathlib
 import shutil
 import signal
+import statistics
 import sys
 import time
 from collections.abc import Callable, Iterator, Sequence
 
 import cluster_topics
 import ratios
+import real_load
 import report_page
 import stock_clients
 from findings import Findings, benchmark, number, parser_for, tell
 from harness.cluster.cluster import Cluster
 from harness.paths import ROOT
 from meter import Usage, metered, pids_of
-from report_page import IDLE_RATE, KAFKA, MAIN_RATE, MUIR, PARTITIONS, idle_point, rate_point, read_point
+from report_page import (HIGHEST_POINT, IDLE_RATE, KAFKA, MAIN_RATE, MUIR, P99_MS_MAX, PARTITIONS, REAL_POINT, REAL_RATE, idle_point,
+                         rate_point, read_point)
 from steady_machine import write_back
 from stock_clients import RECORD_BYTES, StockClient
 from subjects import BUILD, BenchFailed, fetch_kafka, kafka_sizing
@@ -36,6 +39,8 @@ LEAD_IN = 0.2  # The share of a slice that is sent before it, and whose latencie
 AFTER_PAUSE_SECONDS = 0.1  # For the timers that have expired in the pause.
 FETCH_WAIT_SECONDS = 0.55  # The last fetch of a read waits for more records, and would delay the next read.
 CACHED_TAIL_BYTES = 1 << 20
+RATE_STEP = 2 ** 0.5
+FIRST_RATE, SLICES_OF_A_RATE = 250, 3
 # For both brokers.  A cluster is paused during the slices of the other, and its nodes must not miss each other afterwards.
 SETTINGS = {"broker.session.timeout.ms": "3600000", "replica.lag.time.max.ms": "600000", "controller.quorum.fetch.timeout.ms": "120000",
             "controller.quorum.request.timeout.ms": "30000", "offsets.topic.num.partitions": "1"}
@@ -71,8 +76,10 @@ def write(client: StockClient, cluster: Cluster, rate: int, seconds: float) -> d
     """One slice of the steady load.  Its unit is a million records, so `unit_cpu` is in microseconds for each."""
     skipped = int(rate * seconds * LEAD_IN)
     records = skipped + max(int(rate * seconds), 1)
+    is_real = isinstance(cluster, real_load.SecureCluster)
+    load = ("real", cluster.client_file, *real_load.TOPIC) if is_real else ("write", cluster.bootstrap, *STEADY)
     with metered(pids_of(cluster)) as usage:
-        latencies = client.call("write", cluster.bootstrap, *STEADY, records, rate)
+        latencies = client.call(*load, records, rate)
     return {**cost(usage, records / 1e6), **percentiles_ms("acknowledged", latencies["acknowledged"][skipped:]),
             **percentiles_ms("received", latencies["received"][skipped:])}
 
@@ -116,6 +123,33 @@ class Report:
             if len(self.idle_topics) * cluster_topics.PARTITIONS_A_TOPIC < partitions:
                 break
             self.measure_writes(idle_point(partitions), self.java, IDLE_RATE)
+
+    def run_real(self) -> None:
+        for name, seconds in (MUIR, self.options.warm_up / 10), (KAFKA, self.options.warm_up):
+            cluster = self.clusters[name]
+            cluster.create_topic_and_acls()
+            with self.findings.part(f"warming up {name}"), self.java.session():
+                end = time.monotonic() + seconds
+                while time.monotonic() < end:
+                    write(self.java, cluster, REAL_RATE, 2)
+                    time.sleep(1)  # For the compilers.
+        self.measure_writes(REAL_POINT, self.java, REAL_RATE)
+        with self.findings.part(HIGHEST_POINT), self.java.session(), self.taking_turns() as run_only:
+            self.points[HIGHEST_POINT] = {name: [{"rate": rate}] for name, rate in self.highest_rates(run_only).items()}
+
+    def highest_rates(self, run_only: Callable[[str], Cluster]) -> dict[str, int]:
+        """A broker sustains a rate if most of its slices have a low p99.  Its search ends after two rates that it does not."""
+        highest, misses, rate = dict.fromkeys(self.clusters, 0), dict.fromkeys(self.clusters, 0), float(FIRST_RATE)
+        while (left := [name for name in self.clusters if misses[name] < 2]) and rate <= self.options.rate_max:
+            for name in left:
+                cluster = run_only(name)
+                time.sleep(AFTER_PAUSE_SECONDS)
+                slices = [write(self.java, cluster, round(rate), self.options.seconds) for _ in range(SLICES_OF_A_RATE)]
+                p99 = statistics.median(one["received_p99"] for one in slices)
+                tell(f"  {name}: p99 {number(p99)} ms at {rate:,.0f} records a second")
+                highest[name], misses[name] = (round(rate), 0) if p99 < P99_MS_MAX else (highest[name], misses[name] + 1)
+            rate *= RATE_STEP
+        return highest
 
     def prepare(self, cluster: Cluster) -> None:
         cluster_topics.wait_for_brokers(cluster.nodes)
@@ -180,7 +214,7 @@ class Report:
             tell(f"  {report_page.summary(self.points[point])}")
 
 
-def measure(findings: Findings, folder: pathlib.Path) -> None:
+def measure(findings: Findings, folder: pathlib.Path, cluster_type: type[Cluster], run: Callable[[Report], None]) -> None:
     options = findings.options
     with contextlib.ExitStack() as stack:
         clients = [stock_clients.java_client(), stock_clients.librdkafka(options.librdkafka)]
@@ -189,10 +223,10 @@ def measure(findings: Findings, folder: pathlib.Path) -> None:
         clusters = {}
         for name, kind in (MUIR, "muir"), (KAFKA, "muir" if options.without_kafka else "kafka"):
             tell(f"starting three nodes of {name}")
-            cluster = Cluster(folder / name.split()[-1], SETTINGS, kinds=[kind] * 3)
+            cluster = cluster_type(folder / name.split()[-1], SETTINGS, kinds=[kind] * 3)
             with kafka_sizing(KAFKA_HEAP):
                 clusters[name] = stack.enter_context(cluster)
-        Report(findings, clusters, clients).run()
+        run(Report(findings, clusters, clients))
 
 
 def arguments() -> argparse.Namespace:
@@ -201,6 +235,7 @@ def arguments() -> argparse.Namespace:
     parser.add_argument("--seconds", type=float, default=0.8, help="of one slice")
     parser.add_argument("--warm-up", type=float, default=110, help="seconds of load for Apache Kafka before the first point")
     parser.add_argument("--rates", type=int, nargs="+", default=[1000, MAIN_RATE, 10_000, 20_000], help="records a second")
+    parser.add_argument("--rate-max", type=int, default=1_000_000, help="ends the search for the highest rate of the real load")
     parser.add_argument("--partitions", type=int, nargs="+", default=[1000, 3000, 10_000], help="numbers of idle partitions")
     parser.add_argument("--hot-records", type=int, default=300_000, help="the records of one read")
     parser.add_argument("--librdkafka", type=pathlib.Path, default=BUILD / "librdkafka_load", metavar="PROGRAM")
@@ -229,8 +264,10 @@ def main() -> int:
     fetch_kafka()
     with benchmark("report", options) as (findings, folder):
         findings.raw["points"] = {}
-        with findings.part("running the clusters"):
-            measure(findings, folder)
+        with findings.part("running the clusters of the real load"):
+            measure(findings, folder / "real", real_load.SecureCluster, Report.run_real)
+        with findings.part("running the plain clusters"):
+            measure(findings, folder, Cluster, Report.run)
         with findings.part("writing the pages"):
             findings.figures += report_page.figures(findings.stored())
             print("rewritten:", *report_page.write(findings.stored(), options.tree))

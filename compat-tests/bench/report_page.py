@@ -14,7 +14,10 @@ from harness.kafka_version import KAFKA_RELEASE
 MUIR, KAFKA = "Muir", "Apache Kafka"
 JAVA, LIBRDKAFKA = "Java", "librdkafka"
 PARTITIONS = 48
-MAIN_RATE, IDLE_RATE = 5000, 1000
+MAIN_RATE, IDLE_RATE, REAL_RATE = 5000, 1000, 1000
+P99_MS_MAX = 100
+HIGHEST_POINT = "real load"
+REAL_POINT = f"real load at {REAL_RATE:,} records a second"
 CPU_RATIO_MAX, P99_RATIO_MAX, READ_RATIO_MAX = 0.2, 0.2, 0.6
 PAGE, README = "docs/reference/performance.md", "README.md"
 CHARTS = "performance"  # A folder beside the page.
@@ -47,6 +50,9 @@ class Row:
 
 
 def rows(stored: Stored) -> Iterator[Row]:
+    yield Row(REAL_POINT, "CPU time of a record", "unit_cpu", "µs", CPU_RATIO_MAX, is_headline=True)
+    yield Row(REAL_POINT, "p99 end to end", "received_p99", "ms", is_headline=True)
+    yield Row(HIGHEST_POINT, f"highest rate with a p99 below {P99_MS_MAX} ms", "rate", "records/s", is_headline=True)
     for client in JAVA, LIBRDKAFKA:
         point = rate_point(client, MAIN_RATE)
         yield Row(point, "CPU time of a record", "unit_cpu", "µs", CPU_RATIO_MAX, client == JAVA)
@@ -107,7 +113,8 @@ def headlines(stored: Stored) -> str:
 
 
 def conditions(stored: Stored) -> str:
-    options, slices = stored["options"], [one for point in stored["raw"]["points"].values() for one in point[KAFKA]]
+    options = stored["options"]
+    slices = [one for name, point in stored["raw"]["points"].items() if name != HIGHEST_POINT for one in point[KAFKA]]
     compiler = sum(column(slices, "compiler")) / sum(column(slices, "elapsed"))
     counters = "" if slices[0]["instructions"] else " The machine has no counters for instructions."
     return (f"Measured on {hardware(stored['machine'])}.{counters}\n"

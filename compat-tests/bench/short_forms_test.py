@@ -25,7 +25,8 @@ SHORT_FORMS = {
     "replicated_syncs": "--partitions 3 --rounds 3 --delay-ms 5 --publish replicated_syncs.md",
     "tiered": "delay replica --pairs 1 --mib 4 --segment-mib 2 --replica-mib 4 --seconds 0.3 --publish tiered.md",
     "link": "--without-kafka --mib 8 --pairs 1 --publish link.md",
-    "report": "--without-kafka --tree . --pairs 1 --seconds 0.1 --warm-up 0 --rates 1000 --partitions 100 --hot-records 1000",
+    "report": "--without-kafka --tree . --pairs 1 --seconds 0.1 --warm-up 0 --rates 1000 --partitions 100 --hot-records 1000 "
+              "--rate-max 500",
 }
 
 
@@ -75,7 +76,7 @@ class ShortForms(unittest.TestCase):
         self.expect_published("link", 1)
 
     def test_the_report_writes_a_table_and_two_charts(self) -> None:
-        self.assertEqual(len(self.figures_with_targets("report")), 8)
+        self.assertEqual(len(self.figures_with_targets("report")), 9)
         for page in PAGE, README:
             self.assertIn("beside 100 idle partitions", (self.folder / page).read_text(encoding="utf-8"))
         charts = re.findall(rf"\(({CHARTS}/.*\.svg)\)", (self.folder / PAGE).read_text(encoding="utf-8"))

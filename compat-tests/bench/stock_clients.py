@@ -1,11 +1,14 @@
 """Drives the Java client (muir.compat.StockLoad) and librdkafka (librdkafka_load.cc).
 
 Both programs read one command a line, and respond with a line of JSON.  They keep their clients for each cluster from one
-command to the next, so a slice opens no connections.  Records have 1 KiB and no key.
+command to the next, so a slice opens no connections.  Records have 1 KiB.
 
   write BOOTSTRAP TOPIC PARTITIONS RECORDS RATE
       Sends the records by a timetable, while a consumer reads them.  `acknowledged` and `received` have the microseconds
       of each record since it was due.  A record that is lost or arrives twice ends the program.
+  real SETTINGS_FILE TOPIC PARTITIONS RECORDS RATE
+      The same with three producers, keys, values that are half zeros, and two consumer groups.  `received` is the time
+      of the later group.  Only the Java program has this command.
   read BOOTSTRAP TOPIC PARTITIONS RECORDS
       Reads the topic from its beginning.  `bytes` is the size of all values.
   close

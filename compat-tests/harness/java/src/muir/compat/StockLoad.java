@@ -1,15 +1,20 @@
 package muir.compat;
 
 import java.io.BufferedReader;
+import java.io.FileReader;
+import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.Random;
+import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -28,6 +33,8 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  */
 public final class StockLoad {
     private static final int RECORD_BYTES = 1024;
+    private static final int REAL_PRODUCERS = 3;
+    private static final int REAL_GROUPS = 2;
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private final Map<String, Writer> writers = new HashMap<>();
@@ -49,7 +56,7 @@ public final class StockLoad {
         Runtime.getRuntime().halt(1);
     }
 
-    private String run(String[] words) throws InterruptedException {
+    private String run(String[] words) throws InterruptedException, IOException {
         if (words[0].equals("close")) return close();
         String bootstrap = words[1];
         String topic = words[2];
@@ -58,8 +65,8 @@ public final class StockLoad {
         if (words[0].equals("read")) {
             return read(readers.computeIfAbsent(bootstrap, key -> consumer(bootstrap, partitions)), records);
         }
-        var writer = writers.computeIfAbsent(bootstrap, key -> new Writer(bootstrap, topic, partitions));
-        return writer.write(new Slice(records, Integer.parseInt(words[5])));
+        if (!writers.containsKey(bootstrap)) writers.put(bootstrap, new Writer(bootstrap, partitions, words[0].equals("real")));
+        return writers.get(bootstrap).write(records, Integer.parseInt(words[5]));
     }
 
     private String close() throws InterruptedException {
@@ -74,6 +81,15 @@ public final class StockLoad {
         var consumer = new KafkaConsumer<>(Map.<String, Object>of("bootstrap.servers", bootstrap), new ByteArrayDeserializer(),
             new ByteArrayDeserializer());
         consumer.assign(partitions);
+        return consumer;
+    }
+
+    /** Returns the only member of a new group, when it has its partitions. */
+    private static KafkaConsumer<byte[], byte[]> member(Properties settings, String topic) {
+        settings.put("group.id", topic + UUID.randomUUID());
+        var consumer = new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+        consumer.subscribe(List.of(topic));
+        while (consumer.assignment().isEmpty()) consumer.poll(Duration.ofMillis(50));
         return consumer;
     }
 
@@ -92,15 +108,15 @@ public final class StockLoad {
     /** The timetable of one command, and the latencies of its records in microseconds. */
     private static final class Slice {
         final long[] acknowledged;
-        final long[] received;
+        final long[][] received;  // By consumer.
         final CountDownLatch events;
         final int rate;
         final long began;
 
-        Slice(int records, int rate) {
+        Slice(int records, int rate, int consumers) {
             this.acknowledged = new long[records];
-            this.received = new long[records];
-            this.events = new CountDownLatch(2 * records);
+            this.received = new long[consumers][records];
+            this.events = new CountDownLatch((1 + consumers) * records);
             this.rate = rate;
             this.began = System.nanoTime();
         }
@@ -116,43 +132,65 @@ public final class StockLoad {
         }
     }
 
-    /** A producer, and a consumer on a thread of its own that reads what it writes.  A value begins with its index. */
+    /** Producers, and consumers on threads of their own that read what they write.  A value begins with its index. */
     private static final class Writer {
         private final String topic;
-        private final KafkaProducer<byte[], byte[]> producer;
-        private final KafkaConsumer<byte[], byte[]> consumer;
-        private final Thread follower = new Thread(this::follow);
+        private final boolean isReal;
+        private final List<KafkaProducer<byte[], byte[]>> producers = new ArrayList<>();
+        private final List<KafkaConsumer<byte[], byte[]>> consumers = new ArrayList<>();
+        private final List<Thread> threads = new ArrayList<>();
         private volatile Slice current;
 
-        Writer(String bootstrap, String topic, List<TopicPartition> partitions) {
-            this.topic = topic;
-            producer = new KafkaProducer<>(Map.<String, Object>of("bootstrap.servers", bootstrap), new ByteArraySerializer(),
-                new ByteArraySerializer());
-            consumer = consumer(bootstrap, partitions);
-            consumer.seekToEnd(partitions);
-            partitions.forEach(consumer::position);
-            follower.start();
+        /** For the real load, `cluster` is a file with the clients' settings. */
+        Writer(String cluster, List<TopicPartition> partitions, boolean isReal) throws IOException {
+            this.topic = partitions.get(0).topic();
+            this.isReal = isReal;
+            var settings = new Properties();
+            if (isReal) {
+                try (var file = new FileReader(cluster, StandardCharsets.UTF_8)) {
+                    settings.load(file);
+                }
+            } else {
+                settings.put("bootstrap.servers", cluster);
+            }
+            while (producers.size() < (isReal ? REAL_PRODUCERS : 1)) {
+                producers.add(new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer()));
+            }
+            while (consumers.size() < (isReal ? REAL_GROUPS : 1)) {
+                var consumer = isReal ? member(settings, topic) : consumer(cluster, partitions);
+                consumer.seekToEnd(partitions);
+                partitions.forEach(consumer::position);
+                int number = consumers.size();
+                consumers.add(consumer);
+                threads.add(new Thread(() -> follow(consumer, number)));
+            }
+            threads.forEach(Thread::start);
         }
 
-        private void follow() {
+        private void follow(KafkaConsumer<byte[], byte[]> consumer, int number) {
             try (consumer) {
                 while (true) {
-                    for (var record : consumer.poll(PATIENCE)) current.note(current.received, ByteBuffer.wrap(record.value()).getInt());
+                    for (var record : consumer.poll(PATIENCE)) {
+                        current.note(current.received[number], ByteBuffer.wrap(record.value()).getInt());
+                    }
                 }
             } catch (WakeupException closed) {
                 return;
             }
         }
 
-        String write(Slice slice) throws InterruptedException {
-            current = slice;
+        String write(int records, int rate) throws InterruptedException {
+            byte[] noise = new byte[RECORD_BYTES << 8];
+            new Random(0).nextBytes(noise);
             byte[] value = new byte[RECORD_BYTES];
-            new Random(0).nextBytes(value);
-            for (int next = 0; next < slice.received.length; next++) {
+            var slice = current = new Slice(records, rate, consumers.size());
+            for (int next = 0; next < records; next++) {
                 int index = next;
                 while (System.nanoTime() < slice.due(index)) LockSupport.parkNanos(slice.due(index) - System.nanoTime());
+                System.arraycopy(noise, index % 256 * RECORD_BYTES, value, 0, isReal ? RECORD_BYTES / 2 : RECORD_BYTES);
                 ByteBuffer.wrap(value).putInt(index);
-                producer.send(new ProducerRecord<>(topic, value), (stored, failure) -> {
+                byte[] key = isReal ? Arrays.copyOf(value, 16) : null;
+                producers.get(index % producers.size()).send(new ProducerRecord<>(topic, key, value), (stored, failure) -> {
                     if (failure != null) fail(failure);
                     slice.note(slice.acknowledged, index);
                 });
@@ -160,13 +198,15 @@ public final class StockLoad {
             if (!slice.events.await(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
                 throw new IllegalStateException(slice.events.getCount() + " acknowledgements or records did not arrive");
             }
-            return "{\"acknowledged\":" + Arrays.toString(slice.acknowledged) + ",\"received\":" + Arrays.toString(slice.received) + "}";
+            long[] last = new long[records];
+            for (long[] ofConsumer : slice.received) Arrays.setAll(last, index -> Math.max(last[index], ofConsumer[index]));
+            return "{\"acknowledged\":" + Arrays.toString(slice.acknowledged) + ",\"received\":" + Arrays.toString(last) + "}";
         }
 
         void close() throws InterruptedException {
-            consumer.wakeup();
-            producer.close();
-            follower.join();
+            consumers.forEach(KafkaConsumer::wakeup);
+            producers.forEach(KafkaProducer::close);
+            for (var thread : threads) thread.join();
         }
     }
 }
