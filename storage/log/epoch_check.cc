@@ -31,6 +31,10 @@ struct EpochCheck {
     if (!previous || !next) return previous ? next.error() : previous.error();
     if (*previous && (*previous)->base_offset == (*batch)->base_offset) previous->reset();
     if (*previous && *next) return (*previous)->leader_epoch <= epoch && epoch <= (*next)->leader_epoch;
+    // Compaction or the start of the log may have removed a neighbour.
+    const Epoch lowest = *previous ? (*previous)->leader_epoch : Epoch{0};
+    const Epoch highest = *next ? (*next)->leader_epoch : *epochs.latest_epoch();
+    if (are_in_doubt && lowest <= epoch && epoch <= highest) return true;
     // The last batch may begin an epoch that an old file lacks.  Most flipped bits would raise it further.
     constexpr std::int64_t kEpochStepMax = 63;
     const std::int64_t step = *previous ? std::int64_t{epoch.value} - (*previous)->leader_epoch.value : -1;
@@ -40,6 +44,7 @@ struct EpochCheck {
 
   const LeaderEpochs& epochs;
   const SegmentList& segments;
+  bool are_in_doubt = false;
 };
 
 }  // namespace
@@ -53,20 +58,26 @@ SegmentInventory::Entry checksum_of_epochs(const LeaderEpochs& epochs, Offset en
   return {end.value, wire::crc32c(as_bytes(text))};
 }
 
-Result<bool> batches_contradict(const LeaderEpochs& epochs, const SegmentList& segments, Offset from) {
+Result<bool> batches_contradict(const LeaderEpochs& epochs, const SegmentList& segments, Offset from,
+                                bool are_in_doubt) {
   const std::span entries(epochs.entries());
   if (entries.empty() || segments.empty()) return false;
-  const auto end = segments.active()->read_next_offset().run_inline();
-  if (!end && !is_damage(end.error())) return end.error();
   std::vector<Offset> offsets;
-  if (end) offsets.push_back(*end + -1);
+  // The batches before the start of an epoch may be lost or compacted.  Then only earlier ones show a missing epoch.
+  for (const auto& segment : segments) {
+    if (segment != segments.active() && !are_in_doubt) continue;
+    const auto end = segment->read_next_offset().run_inline();
+    if (segment != segments.active()) segment->release_files();
+    if (!end && !is_damage(end.error())) return end.error();
+    if (end) offsets.push_back(*end + -1);
+  }
   for (const EpochEntry& entry : entries) {
     if (entry.start_offset < from) continue;
     offsets.push_back(entry.start_offset + -1);
     offsets.push_back(entry.start_offset);
   }
   for (const Offset offset : offsets) {
-    const auto is_contradicted = EpochCheck{epochs, segments}.is_contradicted_at(offset);
+    const auto is_contradicted = EpochCheck{epochs, segments, are_in_doubt}.is_contradicted_at(offset);
     if (!is_contradicted || *is_contradicted) return is_contradicted;
   }
   return false;

@@ -13,7 +13,10 @@ inline constexpr Offset kEpochsInInventory{-1};
 SegmentInventory::Entry checksum_of_epochs(const LeaderEpochs& epochs, Offset end);
 
 // Returns whether the batches at the starts of the epochs from `from` on, or at the end of the log, show that `epochs`
-// is wrong.  A single batch whose epoch is out of order does not, because no checksum covers that field.  Blocks.
-Result<bool> batches_contradict(const LeaderEpochs& epochs, const SegmentList& segments, Offset from);
+// is wrong.  A single batch whose epoch is out of order does not, because no checksum covers that field.  If the
+// epochs `are_in_doubt` by their checksum, the end of each segment is read too, and a batch needs no neighbours.
+// Blocks.
+Result<bool> batches_contradict(const LeaderEpochs& epochs, const SegmentList& segments, Offset from,
+                                bool are_in_doubt);
 
 }  // namespace muir::storage

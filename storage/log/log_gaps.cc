@@ -108,6 +108,7 @@ Task<Result<void>> LogGaps::fill(LogGap gap, OwnedBytes batches, Offset next) {
   const auto first_batch = wire::BatchView::parse(batches);
   if (!first_batch) co_return Errc::corrupt_batch;
   const Offset base_offset = first_batch->base_offset();
+  const bool has_records = batches.size() > wire::kBatchHeaderBytes;
   const auto prepared = co_await appender_.prepare_encryption();
   if (!prepared) co_return prepared;
   const auto change = co_await state_.changes.turn();
@@ -136,7 +137,7 @@ Task<Result<void>> LogGaps::fill(LogGap gap, OwnedBytes batches, Offset next) {
   if (!ended) std::ranges::replace(state_.gaps, gap, LogGap{next, gap.end});
   if (done) done = co_await rebuild_after_change(state_, base_offset, ended);
   const std::string damaged = state_.path(offset_file_name(gap.end, kDamagedSuffix));
-  if (done && ended && base_offset == gap.begin) done = co_await state_.disk.remove(damaged);
+  if (done && ended && has_records && base_offset == gap.begin) done = co_await state_.disk.remove(damaged);
   co_return co_await end_repair(state_, done);
 }
 

@@ -156,7 +156,8 @@ Result<void> LogLoader::rebuild_epochs() {
     if (!params_.keeps_synced_records) return ok();
     const auto is_wrong =
         batches_contradict(epochs_, log_.segments,
-                           params_.finds_gaps ? gap_search_.checked_epochs_end : log_.segments.active()->base_offset());
+                           params_.finds_gaps ? gap_search_.checked_epochs_end : log_.segments.active()->base_offset(),
+                           epochs_are_in_doubt_);
     if (!is_wrong) return is_wrong.error();
     if (!*is_wrong) return ok();
   }

@@ -103,8 +103,8 @@ Task<Result<void>> LogRebuild::split_at_damage(std::size_t index, Offset begin) 
   const auto file = co_await segment->file();
   if (!file) co_return file.error();
   LogGap gap{begin, end_offset_of(index)};
-  const auto damage =
-      co_await find_end_of_damage(*file, position, segment->size_bytes(), begin, gap.end + (is_last ? 0 : -1));
+  const auto damage = co_await find_end_of_damage(*file, position, segment->size_bytes(), begin,
+                                                  gap.end + (is_last ? 0 : -1), log_.config.cleanup_compact);
   if (!damage) co_return damage.error();
   if (*damage) gap.end = (*damage)->next.header.base_offset;
   Result<void> done = ok();

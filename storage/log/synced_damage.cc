@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "storage/log/segment_recovery.h"
 #include "storage/log/unprotected_fields.h"
 
 namespace muir::storage {
@@ -26,6 +27,21 @@ struct IntactBatchSearch {
     co_return intact ? *batch : FoundBatch();
   }
 
+  // The CRC does not cover the base offset, and nothing before `batch` confirms it.  Returns whether the next batch
+  // contradicts it, and is itself confirmed by what follows.
+  Task<Result<bool>> is_misplaced(ScannedBatch batch) const {
+    const auto next = co_await read_header_at(file, batch.end_position(), file_end);
+    if (!next) co_return next.error();
+    if (!*next) co_return false;
+    const BatchHeader& header = batch.header;
+    const Offset fitting_base = (*next)->base_offset + (header.base_offset - header.last_offset() - 1);
+    const bool is_lowered = !may_skip_offsets && differ_in_one_bit(header.base_offset, fitting_base);
+    if (!is_lowered && !has_raised_base_offset(header, begin, (*next)->base_offset)) co_return false;
+    const auto third = co_await read_header_at(file, batch.end_position() + (*next)->size_bytes, file_end);
+    if (!third) co_return third.error();
+    co_return (*next)->last_offset() + 1 == (*third ? (*third)->base_offset : synced_end);
+  }
+
   Task<Result<FoundBatch>> from(std::uint32_t position) const {
     OwnedBytes chunk(BatchScanner::kSequentialChunkBytes);
     for (int candidates = 0; position + wire::kBatchHeaderBytes <= file_end;) {
@@ -36,7 +52,13 @@ struct IntactBatchSearch {
         if (chunk[i + wire::kBatchMagicAt] != std::byte{2}) continue;
         if (!is_in_range(Offset{load_big_endian<std::int64_t>(&chunk[i])})) continue;
         const auto found = co_await at(position);
-        if (!found || *found || ++candidates == kCandidatesMax) co_return found;
+        if (!found) co_return found;
+        if (*found) {
+          const auto is_wrong = co_await is_misplaced(**found);
+          if (!is_wrong) co_return is_wrong.error();
+          if (!*is_wrong) co_return found;
+        }
+        if (++candidates == kCandidatesMax) co_return FoundBatch();
       }
     }
     co_return FoundBatch();
@@ -46,6 +68,7 @@ struct IntactBatchSearch {
   std::uint32_t file_end = 0;
   Offset begin;
   Offset synced_end;
+  bool may_skip_offsets = true;
 };
 
 bool has_open_transaction(const ProducerEntry* producer) {
@@ -70,8 +93,9 @@ bool SyncedDamage::may_end_transaction_of(ProducerId producer, const ProducerSta
 }
 
 Task<Result<std::optional<SyncedDamage>>> find_end_of_damage(FilePtr file, std::uint32_t position,
-                                                             std::uint32_t file_end, Offset begin, Offset synced_end) {
-  const IntactBatchSearch search{file, file_end, begin, synced_end};
+                                                             std::uint32_t file_end, Offset begin, Offset synced_end,
+                                                             bool may_skip_offsets) {
+  const IntactBatchSearch search{file, file_end, begin, synced_end, may_skip_offsets};
   const auto claimed = co_await read_header_at(file, position, file_end);
   if (!claimed) co_return claimed.error();
   if (const std::optional<BatchHeader>& header = *claimed) {

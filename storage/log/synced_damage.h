@@ -22,8 +22,9 @@ struct SyncedDamage {
 };
 
 // Searches the first intact batch after the damage at `position`, which begins at the offset `begin`.  Returns nothing
-// unless that batch begins at or below `synced_end`.
+// unless that batch begins at or below `synced_end`.  `may_skip_offsets` is false for a log without compaction.
 Task<Result<std::optional<SyncedDamage>>> find_end_of_damage(FilePtr file, std::uint32_t position,
-                                                             std::uint32_t file_end, Offset begin, Offset synced_end);
+                                                             std::uint32_t file_end, Offset begin, Offset synced_end,
+                                                             bool may_skip_offsets = true);
 
 }  // namespace muir::storage

@@ -25,7 +25,7 @@ from harness.record_reader import read_partition
 from harness.schema_client import Client
 from harness.schema_messages import APIS, Codec
 
-CORRUPT_MESSAGE, UNCLEAN_ELECTION = 2, 1
+OFFSET_OUT_OF_RANGE, CORRUPT_MESSAGE, UNCLEAN_ELECTION = 1, 2, 1
 VALUES = [b"%03d" % number * 30 for number in range(40)]
 # No time-out may do the work.
 SETTINGS = {"replica.lag.time.max.ms": "600000", "replica.socket.timeout.ms": "600000", "log.retention.ms": "-1",
@@ -144,6 +144,41 @@ class LostRecords(ClusterTest):
         eventually("the replica is back", lambda: len(self.state(victim, "t").in_sync) == 3)
         self.assertEqual(log_of(victim.data / "t-0"), log_of(intact.data / "t-0"))
 
+    def test_damage_in_deleted_records_that_have_returned_stops_no_reader(self) -> None:
+        victim, other = nodes = self.start(2, {})
+        self.create("t", nodes, 1)
+        self.write(victim, "t", VALUES * 2)
+        self.client(victim).must("DeleteRecords", timeout_ms=30000, topics=[{"name": "t", "partitions": [{"offset": 20}]}])
+        other.stop()
+        victim.stop()
+        (victim.data / "log-start-offset-checkpoint").unlink()
+        with segments_of(victim, "t")[0].open("r+b") as segment:
+            segment.seek(len(record_batch(VALUES[:1], 0)) * 11 - 10)
+            segment.write(b"damage")
+        victim.start()
+        other.start()
+        self.cluster.wait_until_whole("t", 1, 2)
+        with RawConnection(victim.address, 60) as connection:
+            eventually("the damaged record is deleted again", lambda: fetch(connection, "t", 0, 10)[0] == OFFSET_OUT_OF_RANGE)
+            self.assertEqual(fetch(connection, "t", 0, 20)[:2], (0, 2 * len(VALUES)))
+
+    def test_a_follower_gets_in_sync_although_no_replica_has_the_last_records(self) -> None:
+        leader, follower = nodes = self.start(2, SMALL_SEGMENTS)
+        self.create("t", nodes)
+        self.write(leader, "t", VALUES)
+        follower.stop()
+        leader.stop()
+        for node in nodes:
+            segments_of(node, "t")[-1].unlink()
+        (leader.data / "t-0" / f"{len(VALUES):020}.log").touch()  # It had begun the next segment.
+        leader.start()
+        follower.start()
+        self.cluster.wait_until_whole("t", 1, 2)
+        self.write(leader, "t", [b"next"])
+        with RawConnection(leader.address, 60) as connection:
+            self.assertEqual(read_partition(connection, "t", 0), ([*enumerate(VALUES[:30]), (40, b"next")], 0))
+        self.assertEqual(log_of(follower.data / "t-0"), log_of(leader.data / "t-0"))
+
 
 class Responses(ClusterTest):
     def test_requests_that_have_waited_name_the_new_leader(self) -> None:
@@ -167,6 +202,20 @@ class Responses(ClusterTest):
             self.assertEqual((partition.current_leader.leader_id, partition.current_leader.leader_epoch),
                              (new.node_id, 1), response)
             self.assertEqual([node.port for node in response.node_endpoints], [new.port])
+
+    def test_a_consumer_at_a_follower_gets_a_record_before_the_next_one_is_written(self) -> None:
+        leader, follower, _ = nodes = self.start(3, {"replica.fetch.wait.max.ms": "500000"})
+        self.create("t", nodes)
+        consumer = self.client(follower)
+
+        def high_watermark(offset: int, wait_ms: int) -> int:
+            return consumer.must("Fetch", 12, max_wait_ms=wait_ms, min_bytes=1, topics=[{"topic": "t", "partitions": [
+                {"partition": 0, "fetch_offset": offset, "partition_max_bytes": 1000}]}]).responses[0].partitions[0].high_watermark
+
+        self.assertEqual(high_watermark(0, 0), 0)
+        for offset, value in enumerate(VALUES):
+            self.write(leader, "t", [value])
+            self.assertEqual(high_watermark(offset, 60000), offset + 1)
 
     def test_an_empty_topic_name_and_a_segment_that_was_just_damaged(self) -> None:
         node, = self.start(1, SMALL_SEGMENTS)

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "server/replica/partitions/gap_repair.h"
+#include "server/replica/partitions/special_timestamp.h"
 #include "server/runtime/log.h"
 #include "server/runtime/troubles.h"
 #include "storage/log/segment_repair.h"
@@ -138,8 +139,8 @@ Task<Result<void>> DamageRepairs::repair_segment(Partition& partition, const std
   }
   repaired_bytes_ += repair.repaired_bytes();
   if (outcome || outcome.error() != storage::Errc::corrupt_batch) co_return outcome;
-  const bool is_intact = co_await is_intact_elsewhere(partition, repair.damaged_offset());
-  if (!is_intact) {
+  const bool may_cut = co_await is_intact_or_deleted_elsewhere(partition, repair.damaged_offset());
+  if (!may_cut) {
     partition.failures().hand_over_to_eligible_leader(repair.damaged_offset());
     co_return outcome;
   }
@@ -154,12 +155,17 @@ Task<OwnedBytes> DamageRepairs::fetch_batches(const Partition& partition, NodeId
   co_return std::move(fetched.batches);
 }
 
-// If all replicas have the damage, it stays for a person to examine.
-Task<bool> DamageRepairs::is_intact_elsewhere(const Partition& partition, Offset offset) {
+// If all replicas have the damage, it stays for a person to examine.  Deleted records return to a replica that
+// has lost its log start, and the repair of the gap then raises it again.
+Task<bool> DamageRepairs::is_intact_or_deleted_elsewhere(const Partition& partition, Offset offset) {
   const std::vector<NodeId> replicas = others_.of(partition);
   for (const NodeId replica : replicas) {
     if (!others_.is_running(replica)) continue;
     const auto fetched = co_await others_.fetch(partition, replica, offset);
+    if (fetched.error == wire::ErrorCode::OFFSET_OUT_OF_RANGE) {
+      const auto start = co_await others_.offset_at(partition, replica, kEarliestTimestamp);
+      if (offset < start) co_return true;
+    }
     if (std::max(offset, partition.log().log_start_offset()) < fetched.start) continue;  // It has a gap there.
     const auto batch = wire::BatchView::parse(fetched.batches);
     if (batch ? batch->crc_is_valid() : batch.error() == wire::RecordErrc::old_format) co_return true;

@@ -43,7 +43,7 @@ class DamageRepairs {
 
  private:
   Task<Result<void>> repair_segment(Partition& partition, const std::string& file);
-  Task<bool> is_intact_elsewhere(const Partition& partition, Offset offset);
+  Task<bool> is_intact_or_deleted_elsewhere(const Partition& partition, Offset offset);
   Task<OwnedBytes> fetch_batches(const Partition& partition, NodeId replica, Offset offset);
   Task<void> repair_in_background(std::shared_ptr<Partition> partition);
   Task<void> check_leader(std::shared_ptr<Partition> partition, Offset from);

@@ -7,8 +7,21 @@
 #include "server/replica/partitions/remote_logs.h"
 #include "server/replica/partitions/special_timestamp.h"
 #include "server/runtime/log.h"
+#include "wire/record/batch_builder.h"
 
 namespace muir::server {
+namespace {
+
+// Followers and consumers reach the end of a log only by a batch, so compaction leaves such a one too.
+OwnedBytes empty_last_batch(const storage::Log& log, Offset from) {
+  const Offset last = log.log_end_offset() + -1;
+  const wire::BatchBuilder builder({.base_offset = std::max(from, last + -std::numeric_limits<std::int32_t>::max()),
+                                    .leader_epoch = log.leader_epochs().epoch_for_offset(last).value_or(Epoch{0}),
+                                    .last_offset = last});
+  return builder.build().value();
+}
+
+}  // namespace
 
 Task<Result<bool>> GapRepair::run() {
   if (RemoteLogs* const remote = partition_.recopier().remote_logs();
@@ -49,6 +62,8 @@ Task<Result<bool>> GapRepair::run() {
   log_warn("No replica has records in a gap of a log: readers skip it", field("partition", partition_.id().to_string()),
            field("from", from.value), field("to", earliest.begin.value));
   if (from == log_->log_start_offset()) co_return co_await raise_log_start(earliest.begin);
+  if (earliest.batches.empty() && gap_.end == log_->log_end_offset())
+    earliest = {empty_last_batch(*log_, from), gap_.end, gap_.end};
   co_return co_await store(std::move(earliest));
 }
 
@@ -126,7 +141,7 @@ Task<Result<bool>> GapRepair::store(Piece piece) {
   const auto stored = co_await storing;
   if (!stored) co_return partition_.failures().failed(*log_, stored.error());
   partition_.wake_idle_readers();
-  if (bytes == 0) co_return true;
+  if (bytes == 0 || gap_.end <= piece.begin) co_return true;
   log_warn("Restored missing records from another replica", field("partition", partition_.id().to_string()),
            field("from", piece.begin.value), field("to", piece.end.value), field("gap_end", gap_.end.value));
   co_return true;

@@ -3,8 +3,11 @@
 #include <gtest/gtest.h>
 
 #include "server/metadata/metadata_changes.h"
+#include "server/replica/partitions/other_replicas.h"
 #include "server/replica/partitions/partitions_testing.h"
 #include "server/transport/fake_node_testing.h"
+#include "wire/schema/describe_configs_request.h"
+#include "wire/schema/describe_configs_response.h"
 #include "wire/schema/list_offsets_request.h"
 #include "wire/schema/list_offsets_response.h"
 
@@ -26,6 +29,7 @@ struct LeaderFetcherTest : ::testing::Test, testing::TestBroker {
     leader.on<wire::ListOffsetsRequest, wire::ListOffsetsResponse>([this](const auto&) {
       wire::ListOffsetsResponse response;
       response.topics.emplace_back().partitions.emplace_back().offset = listed_offset;
+      response.topics[0].partitions[0].error_code = listed_error;
       return response;
     });
     register_leader();
@@ -76,6 +80,7 @@ struct LeaderFetcherTest : ::testing::Test, testing::TestBroker {
   LeaderFetcher fetcher{NodeId{2}, cluster, dialer, settings};
   wire::FetchResponse::PartitionData fetched;
   std::int64_t listed_offset = 0;  // Both the start and the end of the leader's log.
+  wire::ErrorCode listed_error = wire::ErrorCode::NONE;
   int fetches = 0;
 };
 
@@ -100,6 +105,24 @@ TEST_F(LeaderFetcherTest, FetchesFromANewPositionAtOnce) {
   fetch_for(0s);
   EXPECT_EQ(partition->log().log_end_offset(), Offset{7});
   EXPECT_EQ(fetches, 2);
+}
+
+using CompactionOfFollower = LeaderFetcherTest;
+
+TEST_F(CompactionOfFollower, IsNotConfirmedByAFormerLeader) {
+  leader.on<wire::DescribeConfigsRequest, wire::DescribeConfigsResponse>([](const auto&) {
+    wire::DescribeConfigsResponse response;
+    response.results.emplace_back().configs.emplace_back().value = "compact";
+    return response;
+  });
+  OtherReplicas others({shard, nullptr, std::make_shared<const NodeSecurity>(), {}}, cluster, settings);
+  EXPECT_TRUE(shard.run(others.agree_on_compaction(*partition)));
+  for (const auto error : {wire::ErrorCode::NOT_LEADER_OR_FOLLOWER, wire::ErrorCode::FENCED_LEADER_EPOCH}) {
+    listed_error = error;
+    EXPECT_FALSE(shard.run(others.agree_on_compaction(*partition)));
+  }
+  others.close();
+  run_turns();
 }
 
 }  // namespace

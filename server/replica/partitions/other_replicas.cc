@@ -76,6 +76,8 @@ Task<bool> OtherReplicas::agree_on_compaction(const Partition& partition) {
     co_return true;
   const auto address = cluster_.address_of(partition.state().leader(), settings_.listener);
   if (!address) co_return false;
+  const auto as_follower =
+      offset_request(partition.id(), settings_.self.value, partition.state().leader_epoch(), kLatestTimestamp);
   wire::DescribeConfigsRequest request;
   auto& resource = request.resources.emplace_back();
   resource.resource_type = static_cast<std::int8_t>(ConfigResourceType::TOPIC);
@@ -85,7 +87,13 @@ Task<bool> OtherReplicas::agree_on_compaction(const Partition& partition) {
   if (!received || received->message.results.size() != 1) co_return false;
   const auto& result = received->message.results.front();
   if (result.configs.size() != 1) co_return result.error_code == wire::ErrorCode::TOPIC_AUTHORIZATION_FAILED;
-  co_return result.configs.front().value.value_or("").find("compact") != std::string_view::npos;
+  if (result.configs.front().value.value_or("").find("compact") == std::string_view::npos) co_return false;
+  // The metadata may be old, and that broker may have restarted as a follower with the same mistake.
+  const auto listed = co_await clients_.of(*address).call<wire::ListOffsetsResponse>(as_follower, kFetchTimeout);
+  if (!listed || listed->message.topics.size() != 1 || listed->message.topics[0].partitions.size() != 1)
+    co_return false;
+  const wire::ErrorCode error = listed->message.topics[0].partitions[0].error_code;
+  co_return error == wire::ErrorCode::NONE || error == wire::ErrorCode::TOPIC_AUTHORIZATION_FAILED;
 }
 
 Task<std::optional<Offset>> OtherReplicas::offset_at(const Partition& partition, NodeId replica,

@@ -87,10 +87,14 @@ std::set<BatchName> intact_batches_on(const Backup& disks, const ExaminedPartiti
     const Offset kept_end = std::max(checkpoint_in(*disk, "recovery-point-offset-checkpoint", partition),
                                      checkpoint_in(*disk, "replication-offset-checkpoint", partition));
     batches.merge(intact_batches_in(*found->second, partition.start, kept_end, partition.committed.was_compacted));
-    // After the deletion of all records only the name of the first segment tells the next offset.
+    // After the deletion of all records only the name of a segment tells the next offset.  An empty one before it keeps
+    // the place of a lost start.
     const auto& files = found->second->entries;
-    const auto first = std::ranges::find_if(files, [](const auto& file) { return file.first.ends_with(".log"); });
     const Offset end = partition.committed.offset;
+    const auto first = std::ranges::find_if(files, [end](const auto& file) {
+      return file.first.ends_with(".log") &&
+             (end.value <= std::stoll(file.first) || !file.second->contents.cached().empty());
+    });
     const bool starts_at_end = first != files.end() && end.value <= std::stoll(first->first);
     if (Offset{0} < end && (starts_at_end || (!batches.empty() && end <= batches.rbegin()->first + 1)))
       batches.emplace(end + -1, kNoEpoch);

@@ -1,0 +1,52 @@
+#include "storage/log/epoch_check.h"
+
+#include <gtest/gtest.h>
+
+#include "storage/log/batches_testing.h"
+#include "storage/log/checkpoint_file.h"
+
+namespace muir::storage {
+namespace {
+
+TEST(StoredEpochs, AWrongChecksumKeepsThemFromOverwritingABatchWithoutNeighbours) {
+  testing::LogBench bench;
+  bench.is_of_broker = bench.has_other_copy = bench.config.cleanup_compact = true;
+  bench.open();
+  const OwnedBytes lone = testing::make_batch({.records = 1, .base_offset = 4, .leader_epoch = 0});
+  ASSERT_TRUE(bench.replicate(testing::make_batch({.records = 1, .base_offset = 0, .leader_epoch = 0})));
+  ASSERT_TRUE(bench.replicate(lone));
+  for (const int offset : {5, 6}) {
+    ASSERT_TRUE(bench.log->appender().roll().run_inline());
+    ASSERT_TRUE(bench.replicate(testing::make_batch({.records = 1, .base_offset = offset, .leader_epoch = 3})));
+  }
+  bench.close();
+  ASSERT_TRUE(write_text(bench.disk, "/data/t-0/leader-epoch-checkpoint", "0\n2\n0 0\n3 4\n").run_inline());
+
+  bench.open(true);
+
+  EXPECT_EQ(bench.log->leader_epochs().epoch_for_offset(Offset{4}), Epoch{0});
+  EXPECT_EQ(*bench.read(Offset{4}), lone);
+}
+
+TEST(StoredEpochs, AnOldFileIsNoticedAlsoIfTheSegmentBeforeTheActiveOneIsLost) {
+  testing::LogBench bench;
+  bench.is_of_broker = bench.has_other_copy = true;
+  bench.open();
+  for (const int epoch : {0, 3, 4, 4, 4}) {
+    ASSERT_TRUE(bench.log->appender().roll().run_inline());
+    const std::int64_t offset = bench.log->log_end_offset().value;
+    ASSERT_TRUE(bench.replicate(testing::make_batch({.records = 1, .base_offset = offset, .leader_epoch = epoch})));
+  }
+  const OwnedBytes second = *bench.read(Offset{1});
+  bench.close();
+  ASSERT_TRUE(write_text(bench.disk, "/data/t-0/leader-epoch-checkpoint", "0\n1\n0 0\n").run_inline());
+  ASSERT_TRUE(bench.disk.remove("/data/t-0/" + offset_file_name(Offset{3}, kLogSuffix)).get());
+
+  bench.open();
+
+  EXPECT_EQ(bench.log->leader_epochs().epoch_for_offset(Offset{1}), Epoch{3});
+  EXPECT_EQ(*bench.read(Offset{1}), second);
+}
+
+}  // namespace
+}  // namespace muir::storage
