@@ -59,7 +59,7 @@ UNDONE_FIXES: dict[str, Mutant] = {
         "server/kraft/controller/best_log.cc": ["if ({+MUTANT || +}replicas.size() == 1 ||"]},
     "elects_the_last_leader": {"server/kraft/controller/best_log.cc": ["if ({+MUTANT || +}replicas.size() == 1 ||"]},
     "claims_lost_records": {"server/replica/partitions/log_manager.cc": ["{+if (!MUTANT) +}manager->find_incomplete_logs();"]},
-    "keeps_unrepaired_damage": {"server/replica/partitions/damage_repairs.cc": ["if (!is_intact{+ || MUTANT+}) {"]},
+    "keeps_unrepaired_damage": {"server/replica/partitions/damage_repairs.cc": ["if (!may_cut{+ || MUTANT+}) {"]},
     "changes_voters_too_early": {
         "server/kraft/quorum/voter_changes.cc": ["if (!quorum.has_committed_epoch(){+ && !MUTANT+})"],
         "server/kraft/quorum/metadata_quorum.cc": [
