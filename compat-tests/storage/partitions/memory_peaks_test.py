@@ -44,7 +44,7 @@ class MemoryPeaks(unittest.TestCase):
         before = self.memory("VmHWM")
         for client in clients:
             client.send(request)
-        for client in clients[::10]:  # Those that leave while they wait hold up nobody.
+        for client in clients[::10]:  # A client that disconnects while it waits must not block the others.
             client.socket.close()
         del clients[::10]
         self.assertEqual({len(client.receive()) for client in clients}, {size})
