@@ -8,6 +8,7 @@
 #include "storage/log/offset_checkpoint.h"
 #include "storage/log/partition_metadata.h"
 #include "storage/log/producer_snapshots.h"
+#include "storage/log/resume_points.h"
 #include "storage/log/segment_inventory.h"
 
 using namespace muir;
@@ -29,5 +30,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   (void)SegmentInventory::parse(text);
   (void)parse_clean_shutdown(text);
   (void)decode_producer_snapshot(bytes);
+  (void)ResumePoint::parse(bytes);
   return 0;
 }

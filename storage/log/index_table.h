@@ -12,8 +12,8 @@
 namespace muir::storage {
 
 // A file of fixed-size entries that only grows at its end: what .index and .timeindex have in common.  Of a segment
-// that is written to, the entries are in memory and reach the file with write_out(); of any other, entries are read
-// where they stand, so that it costs no memory.  Format: docs/internals/formats/segment.md.
+// that is written to, the newest entries are in memory and reach the file with write_out().  All other entries are read
+// from the file, so they cost no memory.  Format: docs/internals/formats/segment.md.
 //
 // Entry: kBytes, is_unused(bytes), decode(bytes, base_offset), encode(bytes, base_offset).
 template <class Entry>
@@ -26,7 +26,7 @@ class IndexTable {
   std::optional<Entry> last() const { return last_; }
   std::size_t entries_max() const { return bytes_max_ / Entry::kBytes; }
   std::uint64_t size_bytes() const { return count_ * Entry::kBytes; }
-  bool is_resident() const { return resident_; }
+  std::size_t memory_bytes() const { return entries_.capacity() * sizeof(Entry); }
   bool is_dirty() const { return dirty_; }  // Written out, or to be, and not synced.
   FileHandle& file() { return file_; }
 
@@ -46,20 +46,16 @@ class IndexTable {
     co_return last;
   }
 
-  // Brings the entries into memory, so that the table can grow.
-  Task<Result<void>> make_resident() {
-    if (resident_) co_return ok();
-    const auto file = co_await file_.get();
-    if (!file) co_return file.error();
-    OwnedBytes bytes(count_ * Entry::kBytes);
-    const auto read = co_await (*file)->read(0, bytes);
-    if (!read) co_return read.error();
-    if (*read != bytes.size()) co_return Errc::corrupt_index;
-    entries_.clear();
-    for (std::size_t i = 0; i < count_; ++i)
-      entries_.push_back(Entry::decode(bytes.data() + i * Entry::kBytes, base_offset_));
-    resident_ = true;
-    co_return ok();
+  // Brings the newest entries into memory, so that the table can grow.
+  Task<Result<void>> make_resident() { return truncate(count_); }
+
+  // Writes the entries, and keeps only the newest in memory.
+  bool must_spill() const { return entries_.size() >= kResidentMax; }
+  Task<Result<void>> spill() {
+    const auto written = co_await write_out();
+    if (written && written_ == count_ && entries_.size() > kResidentMin)
+      entries_ = std::vector<Entry>(entries_.end() - kResidentMin, entries_.end());
+    co_return written;
   }
 
   // An empty table, whatever the file has.
@@ -92,31 +88,47 @@ class IndexTable {
     dirty_ = true;
   }
 
-  void truncate(std::size_t count) {
-    CHECK(resident_ && count <= count_);
-    if (count == count_) return;
-    entries_.resize(count);
+  // Keeps the first `count` entries, and makes the table resident.
+  Task<Result<void>> truncate(std::size_t count) {
+    CHECK(count <= count_);
+    if (first_resident() < count) {
+      entries_.resize(count - first_resident());
+    } else {
+      const std::size_t loaded = std::min(count, kResidentMin);
+      OwnedBytes bytes(loaded * Entry::kBytes);
+      if (loaded > 0) {
+        const auto read = co_await read_entries(count - loaded, bytes);
+        if (!read) co_return read;
+      }
+      entries_.resize(loaded);
+      for (std::size_t i = 0; i < loaded; ++i) entries_[i] = Entry::decode(&bytes[i * Entry::kBytes], base_offset_);
+    }
+    resident_ = true;
+    dirty_ |= count < count_;
     count_ = count;
     file_is_longer_ |= written_ > count;
     written_ = std::min(written_, count);
     last_ = count == 0 ? std::nullopt : std::optional(entries_.back());
-    dirty_ = true;
+    co_return ok();
   }
 
+  // The table may have been truncated while a search waited for the disk.
   Io<Entry> entry(std::size_t slot) {
-    if (resident_) return entries_[slot];
-    if (slot + 1 == count_) return *last_;
+    if (count_ <= slot + 1) return last_.value_or(Entry{});
+    if (first_resident() <= slot) return entries_[slot - first_resident()];
     return read_entry(slot);
   }
 
   // The number of entries for which `is_before` holds; it holds for a first part of them.
   template <class Predicate>
   Task<Result<std::size_t>> count_before(Predicate is_before) {
-    std::size_t low = 0, high = count_;
+    if (!entries_.empty() && (first_resident() == 0 || is_before(entries_.front())))
+      co_return count_ - static_cast<std::size_t>(entries_.end() - std::ranges::partition_point(entries_, is_before));
+    std::size_t low = 0, high = first_resident();
     OwnedBytes block;  // The entries from `block_first` on, once the rest of the search needs only one read.
     std::size_t block_first = 0;
     while (low < high) {
-      if (!resident_ && block.empty() && (high - low) * Entry::kBytes <= kBlockBytesMax) {
+      if (block.empty() && (high - low) * Entry::kBytes <= kBlockBytesMax) {
         block_first = low;
         block.resize((high - low) * Entry::kBytes);
         const auto read = co_await read_entries(low, block);
@@ -147,7 +159,7 @@ class IndexTable {
     const std::size_t first = written_, end = count_;
     OwnedBytes bytes((end - first) * Entry::kBytes);
     for (std::size_t i = first; i < end; ++i)
-      entries_[i].encode(bytes.data() + (i - first) * Entry::kBytes, base_offset_);
+      entries_[i - first_resident()].encode(bytes.data() + (i - first) * Entry::kBytes, base_offset_);
     const ByteView whole = bytes;
     if (file_is_longer_) {
       const auto cut = co_await (*file)->truncate(first * Entry::kBytes);
@@ -177,6 +189,9 @@ class IndexTable {
 
  private:
   static constexpr std::size_t kBlockBytesMax = 8 << 10;  // One read of it replaces about ten of single entries.
+  static constexpr std::size_t kResidentMin = 128, kResidentMax = 512;
+
+  std::size_t first_resident() const { return count_ - entries_.size(); }  // At most written_.
 
   Task<Result<void>> read_entries(std::size_t first_slot, MutableByteView into) {
     const auto file = co_await file_.get();
@@ -225,7 +240,7 @@ class IndexTable {
   FileHandle file_;
   Offset base_offset_;
   std::size_t bytes_max_;
-  std::vector<Entry> entries_;  // All of them, if resident_.
+  std::vector<Entry> entries_;  // The newest, if resident_.
   std::optional<Entry> last_;
   std::size_t count_ = 0;
   std::size_t written_ = 0;  // Entries that the file has.

@@ -73,6 +73,8 @@ void Log::set_high_watermark(Offset high_watermark) {
 }
 
 Task<Result<void>> Log::close() {
+  const auto resumable = co_await flusher_.store_resume_point();
+  if (!resumable) co_return resumable;
   const auto change = co_await state_.changes.turn();
   const auto may = state_.usable();
   if (!may) co_return may;

@@ -109,6 +109,7 @@ class Log {
   // Returns the size with indexes and snapshots.  Files that no longer grow count in whole blocks.  Deleted files and
   // the few that every log has do not count, so a new log has 0.
   std::uint64_t disk_bytes() const;
+  std::size_t index_memory_bytes() const { return state_.segments.active()->index_memory_bytes(); }
   std::size_t segment_count() const { return state_.segments.size(); }
 
   // The high watermark belongs to storage/replication, which tells it to the log: reads at read_committed, deletion and

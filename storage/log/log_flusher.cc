@@ -7,7 +7,9 @@
 #include <utility>
 #include <vector>
 
+#include "storage/disk/descriptor_reserve.h"
 #include "storage/log/errc.h"
+#include "storage/log/resume_points.h"
 #include "storage/log/segment_list.h"
 
 namespace muir::storage {
@@ -64,7 +66,7 @@ Task<Result<void>> LogFlusher::sync_segments(Offset begin, Offset end) {
 
 bool LogFlusher::has_timed_chores() const {
   const bool flushes_by_time = state_.config.flush_ms < std::numeric_limits<std::int64_t>::max();
-  return state_.trash.size() > 0 || has_chores() ||
+  return state_.trash.size() > 0 || has_chores() || ResumePoints(state_).is_worthwhile() ||
          (flushes_by_time && state_.flushed.recovery_point() < state_.log_end_offset);
 }
 
@@ -79,7 +81,28 @@ Task<Result<void>> LogFlusher::do_chores() {
   if (!removed) co_return state_.failed(removed.error());
   const Offset due = state_.flushed.due(state_.log_end_offset, now_ms, state_.config.flush_ms);
   const auto flushed = co_await flush_up_to(due);
-  co_return flushed;
+  if (!flushed || std::abs(now_ms - resume_point_ms_) < ResumePoints::kIntervalMs) co_return flushed;
+  co_return co_await store_resume_point();
+}
+
+Task<Result<void>> LogFlusher::store_resume_point() {
+  ResumePoints points(state_);
+  if (!points.is_worthwhile()) co_return ok();
+  auto change = co_await state_.changes.turn();
+  if (!state_.usable()) co_return ok();
+  resume_point_ms_ = state_.clock.wall_ms();
+  const auto draft = co_await points.draft();
+  const std::uint64_t truncations = state_.truncations;
+  change.release();
+  Result<void> done = ok();
+  if (!draft) done = draft.error();
+  if (done) done = co_await flush();
+  if (done) {
+    const auto turn = co_await state_.flushes.turn();
+    if (truncations == state_.truncations && state_.usable()) done = co_await points.store(*draft);
+  }
+  if (done || state_.closed || is_out_of_space(done.error()) || is_out_of_descriptors(done.error())) co_return ok();
+  co_return state_.failed(done.error());
 }
 
 }  // namespace muir::storage

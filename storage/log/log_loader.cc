@@ -297,7 +297,7 @@ Result<void> LogLoader::rebuild_indexes(const std::shared_ptr<Segment>& segment)
 
 // Returns how many bytes were cut.
 Result<std::uint32_t> LogLoader::recover(const std::shared_ptr<Segment>& segment, const RecoveryRules& rules) {
-  const auto before = load_producers_before(segment->base_offset());
+  const auto before = rules.resumes_at != nullptr ? ok() : load_producers_before(segment->base_offset());
   if (!before) return before.error();
   bool has_damage = false;
   const auto cut = recover_segment(*segment, epochs_, recovered_producers_, rules, &has_damage).run_inline();
@@ -305,12 +305,24 @@ Result<std::uint32_t> LogLoader::recover(const std::shared_ptr<Segment>& segment
   rebuilt_.push_back(segment);
   if (!cut) return cut;
   recovery_.bytes_walked += segment->size_bytes() + *cut;
+  if (rules.resumes_at != nullptr) recovery_.bytes_walked -= static_cast<std::uint64_t>(rules.resumes_at->end_position);
   if (*cut > 0) {
     recovery_.cut_file = segment->file_path();
     recovery_.cut_position = segment->size_bytes();
     recovery_.bytes_cut = *cut;
   }
   return cut;
+}
+
+std::optional<ResumePoint> LogLoader::resume(const std::shared_ptr<Segment>& segment) {
+  ResumePoints points(log_);
+  auto point = points.find_in(segment).run_inline();
+  if (!point ||
+      epochs_.epoch_for_offset(Offset{point->end_offset - 1}).value_or(kNoEpoch).value != point->leader_epoch ||
+      !ResumePoints::rewind_indexes(*point, *segment).run_inline())
+    return std::nullopt;
+  points.load_producers(*point, recovered_producers_);
+  return point;
 }
 
 // Returns the offset up to which batches stay after damage.  The other replicas have had what is committed.
@@ -386,8 +398,10 @@ Result<void> LogLoader::recover_unflushed_segments() {
   RemainingSegments remaining;
   remaining.add(log_.segments.size() - first);
   for (std::size_t i = first; i < log_.segments.size(); ++i) {
-    const auto rules = rules_after_crash(i);
+    auto rules = rules_after_crash(i);
     if (!rules) return rules.error();
+    const auto point = rules->trusts_epochs && rules->may_cut ? resume(log_.segments[i]) : std::nullopt;
+    if (point) rules->resumes_at = &*point;
     const auto cut_bytes = recover(log_.segments[i], *rules);
     if (!cut_bytes && params_.finds_gaps && is_damage(cut_bytes.error())) {
       const auto split =
@@ -517,7 +531,6 @@ Result<void> LogLoader::make_end_consistent() {
   return make_epochs_consistent(checkpointed_start);
 }
 
-// Those of the active segment stay in memory (ADR 021).
 Result<void> LogLoader::store_rebuilt_indexes() {
   for (const auto& segment : rebuilt_) {
     const std::size_t index = log_.segments.floor(segment->base_offset());
@@ -529,7 +542,9 @@ Result<void> LogLoader::store_rebuilt_indexes() {
     if (!synced) return synced;
   }
   // The snapshot at the end vouches for this one: see check_clean_stop().
-  const auto written = log_.segments.active()->transaction_index().write_out().run_inline();
+  Segment& active = *log_.segments.active();
+  const auto written =
+      (active.must_spill_indexes() ? active.spill_indexes() : active.transaction_index().write_out()).run_inline();
   return written || is_out_of_space(written.error()) ? ok() : written;
 }
 

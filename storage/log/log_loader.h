@@ -38,6 +38,7 @@ class LogLoader {
   Result<void> load_producers_before(Offset base_offset);
   Result<RecoveryRules> rules_after_crash(std::size_t index);
   Result<std::uint32_t> recover(const std::shared_ptr<Segment>& segment, const RecoveryRules& rules);
+  std::optional<ResumePoint> resume(const std::shared_ptr<Segment>& segment);
   Offset kept_end() const;
   void mended(std::string_view what);
   Result<void> remove_segments_from(std::size_t index);

@@ -191,6 +191,7 @@ void LogStory::roll() {
 
 void LogStory::chores() {
   note("chores");
+  ASSERT_TRUE(log().flusher().store_resume_point().run_inline());
   ASSERT_TRUE(log().flusher().do_chores().run_inline());
   if (dice(2) == 0) {
     ASSERT_TRUE(log().flusher().flush().run_inline());

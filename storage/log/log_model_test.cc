@@ -16,6 +16,7 @@ LogStory::LogStory(std::uint64_t seed) : bench_(seed), random_(seed) {
   bench_.config.index_interval_bytes = static_cast<std::int32_t>(1 + dice(500));
   bench_.config.retention_bytes = dice(2) == 0 ? -1 : 6000;
   bench_.config.retention_ms = -1;
+  if (seed % 2 == 0) bench_.config.resume_point_bytes = 100;
   bench_.config.flush_messages = dice(4) == 0 ? 1 : 1'000'000;
   bench_.config.file_delete_delay_ms = 10;
   lags_ = dice(3) == 0;

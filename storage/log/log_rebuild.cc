@@ -149,6 +149,7 @@ Task<Result<void>> LogRebuild::copy_to_new_segment(Segment& source, std::uint32_
 }
 
 Task<Result<void>> replay_producers(LogState& log, ProducerState& producers) {
+  ResumePoints points(log);
   ProducerReplay replay{log.segments,
                         producers,
                         log.snapshots,
@@ -156,7 +157,8 @@ Task<Result<void>> replay_producers(LogState& log, ProducerState& producers) {
                         log.log_end_offset,
                         log.clock.wall_ms(),
                         log.config.producer_id_expiration_ms,
-                        log.fills_gaps};
+                        log.fills_gaps,
+                        &points};
   const auto replayed = co_await replay.run();
   if (replayed || !log.fills_gaps || !is_damage(replayed.error())) co_return replayed;
   LogRebuild rebuild(log, log.log_end_offset);

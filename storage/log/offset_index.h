@@ -73,8 +73,7 @@ class OffsetIndex {
     const auto kept =
         co_await table_.count_before([offset](const OffsetPosition& entry) { return entry.offset < offset; });
     if (!kept) co_return kept.error();
-    table_.truncate(*kept);
-    co_return ok();
+    co_return co_await table_.truncate(*kept);
   }
 
  private:

@@ -37,6 +37,11 @@ Task<Result<void>> ProducerReplay::run() {
         const auto taken = co_await take_if_there_is_room(snapshots, state);
         if (!taken) co_return taken.error();
       }
+      if (resume_points != nullptr && segment == segments.active()) {
+        const auto point = co_await resume_points->find_in(segment);
+        if (point && state.end_offset().value < point->end_offset && point->end_offset <= end_offset.value)
+          resume_points->load_producers(*point, state);
+      }
       const auto replayed = co_await replay_segment(segment, state, end_offset, fails_at_damage);
       if (!replayed) co_return replayed.error();
     }

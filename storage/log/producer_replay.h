@@ -1,6 +1,7 @@
 #pragma once
 
 #include "storage/log/producer_snapshots.h"
+#include "storage/log/resume_points.h"
 #include "storage/log/segment_list.h"
 
 namespace muir::storage {
@@ -16,6 +17,7 @@ struct ProducerReplay {
   std::int64_t now_ms;
   std::int64_t expiration_ms;
   bool fails_at_damage = false;  // Otherwise damaged batches are left out.
+  ResumePoints* resume_points = nullptr;
 
   Task<Result<void>> run();
 

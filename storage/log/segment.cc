@@ -197,9 +197,9 @@ bool Segment::should_roll(const LogConfig& config, std::int64_t max_timestamp, O
 Task<Result<void>> Segment::append(std::span<const ByteView> parts, std::span<const BatchHeader> headers,
                                    std::int64_t now_ms, bool* cut_back) {
   *cut_back = true;
-  if (transaction_index_.must_write_out()) {
-    const auto aborted = co_await transaction_index_.write_out();
-    if (!aborted) co_return aborted.error();
+  if (must_spill_indexes() || transaction_index_.must_write_out()) {
+    const auto spilled = co_await spill_indexes();
+    if (!spilled) co_return spilled;
   }
   const auto file = co_await file_.get();
   if (!file) co_return file.error();
@@ -260,6 +260,13 @@ Task<Result<void>> Segment::end_rebuild(std::uint32_t valid_bytes, bool may_cut)
   }
   verified_.add(0, valid_bytes);
   co_return ok();
+}
+
+Task<Result<void>> Segment::spill_indexes() {
+  auto done = co_await offset_index_.table().spill();
+  if (done) done = co_await time_index_.table().spill();
+  if (done) done = co_await transaction_index_.write_out();
+  co_return done;
 }
 
 Task<Result<void>> Segment::become_inactive() {

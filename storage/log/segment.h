@@ -52,6 +52,9 @@ class Segment {
   std::uint32_t size_bytes() const { return size_bytes_; }
   std::uint64_t offset_index_bytes() const { return offset_index_.table().size_bytes(); }
   std::uint64_t time_index_bytes() const { return time_index_.table().size_bytes(); }
+  std::size_t index_memory_bytes() const {
+    return offset_index_.table().memory_bytes() + time_index_.table().memory_bytes();
+  }
   std::int64_t modified_ms() const { return modified_ms_; }         // When it was last written.
   TimestampOffset max_timestamp() const { return max_timestamp_; }  // The offset is the last of its batch.
   std::int64_t largest_timestamp() const;  // max_timestamp(), or when the file was last written if no record has one.
@@ -83,6 +86,10 @@ class Segment {
   // is cut back to where it was; `*cut_back` tells whether that worked.
   Task<Result<void>> append(std::span<const ByteView> parts, std::span<const BatchHeader> headers, std::int64_t now_ms,
                             bool* cut_back);
+
+  // Writes the indexes, and keeps only their newest entries in memory.
+  bool must_spill_indexes() const { return offset_index_.table().must_spill() || time_index_.table().must_spill(); }
+  Task<Result<void>> spill_indexes();
 
   // The active segment gets a successor: a last time index entry, indexes written, memory freed.
   Task<Result<void>> become_inactive();
@@ -166,6 +173,8 @@ class Segment {
   Task<Result<std::vector<std::string>>> rename_with_suffix(std::string_view suffix);
 
  private:
+  friend class ResumePoints;
+
   std::string path(std::string_view suffix) const;
   Task<Result<void>> write_out_indexes();
   Task<Result<void>> sync_indexes();
@@ -196,6 +205,7 @@ class Segment {
   VerifiedRanges verified_;
   FreshTail fresh_;
   std::uint32_t damaged_at_ = 0;
+  std::uint32_t resume_position_ = 0;  // Of the last resume point.
   bool max_timestamp_is_checked_ = false;
   std::uint32_t last_indexed_ = 0;  // Position from which index_interval_bytes_ counts.
   TimestampOffset max_timestamp_;

@@ -71,8 +71,8 @@ class NeighbourCheck {
         size_bytes_(segment.size_bytes()),
         epochs_(epochs),
         rules_(rules),
-        end_offset_(segment.base_offset()),
-        epoch_(rules.trusts_epochs ? epochs.epoch_for_offset(segment.base_offset() + -1) : std::nullopt) {}
+        end_offset_(rules.resumes_at != nullptr ? Offset{rules.resumes_at->end_offset} : segment.base_offset()),
+        epoch_(rules.trusts_epochs ? epochs.epoch_for_offset(end_offset_ + -1) : std::nullopt) {}
 
   // Returns false if the offsets of the batch are wrong.  Corrects its leader epoch, in `batch` and in the file.
   Io<bool> accept(ScannedBatch& batch) {
@@ -208,9 +208,10 @@ Task<Result<std::uint32_t>> recover_segment(Segment& segment, LeaderEpochs& epoc
   const auto file = co_await segment.file();
   if (!file) co_return file.error();
   const std::uint32_t size_before = segment.size_bytes();
-  segment.begin_rebuild();
+  if (rules.resumes_at == nullptr) segment.begin_rebuild();
   NeighbourCheck neighbours(*file, segment, epochs, rules);
-  std::uint32_t start = 0, valid_bytes = 0;
+  const auto first = static_cast<std::uint32_t>(rules.resumes_at != nullptr ? rules.resumes_at->end_position : 0);
+  std::uint32_t start = first, valid_bytes = 0;
   for (;;) {
     BatchScanner scanner(*file, start, size_before, BatchScanner::kSequentialChunkBytes);
     const auto end = co_await index_intact_batches(segment, scanner, neighbours, epochs, producers, rules);
@@ -234,7 +235,7 @@ Task<Result<std::uint32_t>> recover_segment(Segment& segment, LeaderEpochs& epoc
   const auto ended = co_await segment.end_rebuild(valid_bytes);
   if (!ended) co_return ended.error();
   if (start > 0) segment.forget_verified();
-  if (has_damage != nullptr) *has_damage = start > 0;
+  if (has_damage != nullptr) *has_damage = start > first;
   co_return size_before - valid_bytes;
 }
 

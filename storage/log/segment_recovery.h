@@ -2,7 +2,7 @@
 
 #include "storage/log/leader_epochs.h"
 #include "storage/log/producer_state.h"
-#include "storage/log/segment.h"
+#include "storage/log/resume_points.h"
 
 namespace muir::storage {
 
@@ -18,7 +18,8 @@ struct RecoveryRules {
   std::optional<Offset> confirmed_end;     // A batch that ends at the newest producer snapshot is in place.
   Offset synced_end{0};     // Damage below it is no torn write, so the intact batches after it stay (synced_damage.h).
   bool fills_gaps = false;  // Such damage fails the recovery instead, so that the caller can make a gap of it.
-  bool trusts_epochs = true;  // Otherwise the epoch of a batch is corrected only if other batches agree.
+  bool trusts_epochs = true;                // Otherwise the epoch of a batch is corrected only if other batches agree.
+  const ResumePoint* resumes_at = nullptr;  // The indexes and the producers are those of this point.
 };
 
 // Returns whether one flipped bit turns one offset into the other.

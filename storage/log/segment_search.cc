@@ -409,6 +409,7 @@ Task<Result<void>> Segment::cut_file(std::uint32_t size_bytes) {
     if (!synced) co_return synced.error();
   }
   size_bytes_ = size_bytes;
+  if (size_bytes < resume_position_) resume_position_ = 0;
   co_return ok();
 }
 

@@ -58,8 +58,7 @@ class TimeIndex {
     const auto kept =
         co_await table_.count_before([offset](const TimestampOffset& entry) { return entry.offset < offset; });
     if (!kept) co_return kept.error();
-    table_.truncate(*kept);
-    co_return ok();
+    co_return co_await table_.truncate(*kept);
   }
 
  private:
