@@ -16,14 +16,32 @@ constexpr std::chrono::seconds kRetryInterval{1};
 // The place of a deletion until a new topic of that name gets its first commit.
 constexpr Offset kAfterAllRecords{std::numeric_limits<std::int64_t>::max()};
 
+using DeletedAt = std::map<std::string, Offset, std::less<>>;
+
+struct GroupRange {
+  std::string first;
+  std::optional<std::string> end;
+};
+
 // Calls `visit(group, topic, partitions)` for the committed offsets and for those of each open transaction.
 template <class Visit>
-void for_each_topic(const CommittedOffsets& offsets, const Visit& visit) {
+void for_each_topic(const CommittedOffsets& offsets, const GroupRange& range, const Visit& visit) {
   for (const OffsetTable* const table : offsets.tables()) {
-    for (const auto& [group, topics] : table->groups()) {
-      for (const auto& [topic, partitions] : topics) visit(group, topic, partitions);
+    const auto end = range.end ? table->groups().lower_bound(*range.end) : table->groups().end();
+    for (auto group = table->groups().lower_bound(range.first); group != end; ++group) {
+      for (const auto& [topic, partitions] : group->second) visit(group->first, topic, partitions);
     }
   }
+}
+
+GroupRange range_of_step(const OffsetTable::Groups& groups, const std::string& first, const DeletedAt& deleted_at) {
+  constexpr std::size_t kVisitsMax = 2048;
+  std::size_t visits = 0;
+  for (auto group = groups.lower_bound(first); group != groups.end(); ++group) {
+    if (visits >= kVisitsMax) return {first, group->first};
+    for (const auto& [topic, partitions] : group->second) visits += deleted_at.contains(topic) ? partitions.size() : 1;
+  }
+  return {first, std::nullopt};
 }
 
 using OffsetKey = std::tuple<std::string_view, std::string_view, std::int32_t>;  // Group, topic and partition.
@@ -34,7 +52,7 @@ struct FoundOffsets {
 };
 
 // Returns the offsets that are stored under the names in `deleted_at`.
-FoundOffsets find_offsets(const CommittedOffsets& offsets, const std::map<std::string, Offset, std::less<>>& deleted_at,
+FoundOffsets find_offsets(const CommittedOffsets& offsets, const GroupRange& range, const DeletedAt& deleted_at,
                           const DeletedTopics& topics) {
   FoundOffsets found;
   const auto add = [&](const std::string& group, const std::string& topic, const OffsetTable::Partitions& partitions) {
@@ -43,7 +61,7 @@ FoundOffsets find_offsets(const CommittedOffsets& offsets, const std::map<std::s
     for (const auto& [index, offset] : partitions)
       (is_stale(offset) ? found.stale : found.current).emplace(group, topic, index);
   };
-  for_each_topic(offsets, add);
+  for_each_topic(offsets, range, add);
   return found;
 }
 
@@ -56,6 +74,7 @@ bool DeletedTopics::IsStale::operator()(const CommittedOffset& offset) const {
 
 void DeletedTopics::add(std::string_view name, Instant now) {
   deleted_at_.insert_or_assign(std::string(name), kAfterAllRecords);
+  finished_.erase(std::string(name));
   next_removal_ = now;
 }
 
@@ -70,7 +89,7 @@ void DeletedTopics::loaded(const CommittedOffsets& offsets, Instant now) {
       next_removal_ = now;
     }
   };
-  for_each_topic(offsets, check);
+  for_each_topic(offsets, {}, check);
 }
 
 bool DeletedTopics::admit_commit(std::string_view name, const Uuid& id, Offset log_end) {
@@ -88,7 +107,10 @@ DeletedTopics::IsStale DeletedTopics::test_of(std::string_view name) const {
 }
 
 void DeletedTopics::remove_stale(const CommittedOffsets& offsets, Instant now, Effects& effects) {
-  const FoundOffsets found = find_offsets(offsets, deleted_at_, *this);
+  if (first_group_.empty())
+    for (const auto& [name, offset] : deleted_at_) finished_.insert(name);
+  const GroupRange range = range_of_step(offsets.stable().groups(), first_group_, deleted_at_);
+  const FoundOffsets found = find_offsets(offsets, range, deleted_at_, *this);
   effects.is_atomic = false;
   for (const OffsetKey& key : found.stale) {
     const auto& [group, topic, partition] = key;
@@ -96,21 +118,27 @@ void DeletedTopics::remove_stale(const CommittedOffsets& offsets, Instant now, E
     if (!found.current.contains(key)) effects.records.push_back(offset_commit_tombstone(group, topic, partition));
   }
   next_removal_ = now + kRetryInterval;
-  std::vector<std::string> names;
-  names.reserve(deleted_at_.size());
-  for (const auto& [name, offset] : deleted_at_) names.push_back(name);
   // Until the tombstones are committed, a read of the committed records still finds the offsets.
-  effects.stored = [this, &offsets, names = std::move(names)](std::optional<wire::ErrorCode> failure, Moment,
-                                                              Effects&) {
-    if (failure) return;
-    std::set<std::string_view> unfinished;
-    const FoundOffsets left = find_offsets(offsets, deleted_at_, *this);
-    for (const auto& [group, topic, partition] : left.stale) unfinished.insert(topic);
-    for (const std::string& name : names) {
-      if (!unfinished.contains(name)) deleted_at_.erase(name);
-    }
-    if (deleted_at_.empty()) next_removal_.reset();
+  effects.stored = [this, &offsets, range, step = steps_, finished = finished_](std::optional<wire::ErrorCode> failure,
+                                                                                Moment time, Effects&) {
+    if (failure || step != steps_ || range.first != first_group_) return;
+    std::erase_if(finished_, [&finished](const std::string& name) { return !finished.contains(name); });
+    const FoundOffsets left = find_offsets(offsets, range, deleted_at_, *this);
+    for (const auto& [group, topic, partition] : left.stale) finished_.erase(std::string(topic));
+    end_step(range.end, time.instant);
   };
+}
+
+void DeletedTopics::end_step(const std::optional<std::string>& next_group, Instant now) {
+  constexpr std::chrono::milliseconds kStepInterval{1};
+  ++steps_;
+  first_group_ = next_group.value_or("");
+  if (next_group) {
+    next_removal_ = now + kStepInterval;
+    return;
+  }
+  for (const std::string& name : std::exchange(finished_, {})) deleted_at_.erase(name);
+  if (deleted_at_.empty()) next_removal_.reset();
 }
 
 }  // namespace muir::server

@@ -3,6 +3,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -40,13 +41,19 @@ class DeletedTopics {
   IsStale test_of(std::string_view name) const;
 
   std::optional<Instant> next_deadline() const { return next_removal_; }
-  // Adds the tombstones of stale offsets.  It is due again until none is left.
+  // Adds the tombstones of the stale offsets of some groups.  It is due again until none is left.
   void remove_stale(const CommittedOffsets& offsets, Instant now, Effects& effects);
 
  private:
+  void end_step(const std::optional<std::string>& next_group, Instant now);
+
   TopicIdOf topic_id_of_;
   std::map<std::string, Offset, std::less<>> deleted_at_;  // The names that may have stale offsets.
   std::optional<Instant> next_removal_;
+  // A pass visits all groups in steps.  The next step begins when the records of the last are stored.
+  std::string first_group_;
+  std::set<std::string> finished_;  // No stale offsets of these names are left before `first_group_`.
+  std::uint64_t steps_ = 0;
 };
 
 }  // namespace muir::server
