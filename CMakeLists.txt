@@ -13,6 +13,7 @@ set(MUIR_SANITIZE "" CACHE STRING "Sanitizers to build with: address,undefined o
 option(MUIR_FUZZ "Build the *_fuzz.cc files as libFuzzer programs (clang only)" OFF)
 set(MUIR_TESTS OFF CACHE STRING "Tests to build: OFF, unit (those beside the code), clients (compat-tests), or ON for all")
 set(MUIR_COMMIT "" CACHE STRING "The commit that the program reports, for sources that are not a clone")
+set(MUIR_PROFILE_STEP "" CACHE STRING "generate or use: a step of cmake/package/optimized_build.py")
 set(MUIR_BATCH_SIZE 24 CACHE STRING "How many sources of a folder are compiled at once, at least; 1 compiles each alone")
 
 include(cmake/muir.cmake)
@@ -50,7 +51,7 @@ muir_library(auth/tls DEPENDS wire/base wire/codec auth/acl auth/principal LINK 
 
 # Floor 2
 muir_library(server/runtime/metrics DEPENDS wire/base wire/codec)
-muir_library(server/runtime DEPENDS wire/base server/runtime/metrics LINK spdlog::spdlog OpenSSL::SSL)
+muir_library(server/runtime DEPENDS wire/base storage/disk server/runtime/metrics LINK spdlog::spdlog OpenSSL::SSL)
 muir_library(server/runtime/http DEPENDS wire/base wire/codec wire/http PRIVATE_LINK Boost::url OpenSSL::SSL)
 
 # Floor 3
@@ -326,6 +327,9 @@ muir_compiled_alone(wire/base/frame_pool.cc)  # The simulation has its own alloc
 
 add_executable(muir server/cli/main.cc)
 target_link_libraries(muir PRIVATE server_cli)
+muir_profile_guided(wire/base wire/codec wire/schema storage/disk storage/log storage/replication auth/acl server/runtime
+                    server/metadata server/transport server/replica/partitions server/replica/fetching server/request
+                    server/net server/handlers)
 include(cmake/package/package.cmake)
 if(MUIR_CLIENT_TESTS OR MUIR_SANITIZE MATCHES address)
   add_subdirectory(compat-tests/faults/simulation)

@@ -376,3 +376,20 @@ std::vector<Api> all_apis() {
 " @ONLY)
   muir_library(${folder} ${ARGN} SOURCES ${table})
 endfunction()
+
+# muir_profile_guided(folder...): the path of Produce and Fetch, which a release optimises by a profile and at link time.
+# Functions that the profile has not seen are optimised as usual.
+function(muir_profile_guided)
+  if(NOT MUIR_PROFILE_STEP)
+    return()
+  endif()
+  set(options_generate -fprofile-generate)
+  set(options_use -fprofile-use -fprofile-partial-training -fprofile-correction -Wno-missing-profile -Wno-error -flto=auto)
+  foreach(folder ${ARGN})
+    string(REPLACE "/" "_" name ${folder})
+    target_compile_options(${name} PRIVATE ${options_${MUIR_PROFILE_STEP}})
+    set_target_properties(${name} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
+    target_compile_options(${name} PRIVATE "SHELL:-include ${CMAKE_SOURCE_DIR}/cmake/precompiled.h")
+  endforeach()
+  target_link_options(muir PRIVATE ${options_${MUIR_PROFILE_STEP}} -fuse-ld=bfd)
+endfunction()

@@ -93,6 +93,9 @@ ConfigResult<> read_everything(const ConfigMap& effective, BrokerConfig& config,
   if (!authorizer) return authorizer.error();
   const auto overrides = read_listener_overrides(effective, config);
   if (!overrides) return overrides.error();
+  auto placement = parse_shard_placement(values->list("muir.shards.placement"), config.muir_shards);
+  if (!placement) return placement.error();
+  config.muir_shards_placement = std::move(*placement);
   const auto proxy_protocol = ProxyProtocolConfig::read(effective, config.listeners);
   if (!proxy_protocol) return proxy_protocol.error();
   const auto sasl = read_sasl_listeners(*values, effective, config, warnings);

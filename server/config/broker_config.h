@@ -12,6 +12,7 @@
 #include "server/config/config_error.h"
 #include "server/config/config_value.h"
 #include "server/config/endpoint.h"
+#include "server/config/shard_placement.h"
 #include "wire/base/ids.h"
 
 namespace muir::server {
@@ -208,9 +209,11 @@ struct BrokerConfig {
 
   // --- keys of our own
   bool muir_fast_failure_detection = true;
-  std::optional<std::int32_t> muir_shards;          // muir.shards; none: one less than the processors.
-  Milliseconds muir_ssl_files_check_interval_ms{};  // Zero: never.
-  Milliseconds muir_authentication_timeout_ms{};    // From the connection to a known client; zero: no bound.
+  std::optional<std::int32_t> muir_shards;            // muir.shards; none: one less than the processors.
+  bool muir_shards_share_threads = true;              // muir.shards.share.threads
+  std::vector<ShardPlacement> muir_shards_placement;  // muir.shards.placement
+  Milliseconds muir_ssl_files_check_interval_ms{};    // Zero: never.
+  Milliseconds muir_authentication_timeout_ms{};      // From the connection to a known client; zero: no bound.
   std::optional<std::int64_t> muir_queued_principal_request_max_bytes;  // None: a share of the requests' memory.
   std::optional<std::int64_t> muir_held_response_max_bytes;             // None: a share of the process's memory.
   Milliseconds muir_request_progress_timeout_ms{};                      // Zero: no bound.

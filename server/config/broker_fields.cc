@@ -63,6 +63,7 @@ void read_identity(const KeyValues& values, BrokerConfig& config) {
   config.unstable_api_versions_enable = values.boolean("unstable.api.versions.enable");
   config.unstable_feature_versions_enable = values.boolean("unstable.feature.versions.enable");
   if (!values.is_null("muir.shards")) config.muir_shards = values.int32("muir.shards");
+  config.muir_shards_share_threads = values.boolean("muir.shards.share.threads");
 }
 
 void read_connections(const KeyValues& values, BrokerConfig& config) {

@@ -194,6 +194,12 @@ constexpr ConfigKey kMuirKeys[] = {
     {"muir.shards", INT, kNull, between(1, 1024), MEDIUM, read_only, honoured,
      "The number of threads that serve connections and partitions. Without a value it is one less than the processors "
      "that the process may use, at least one."},
+    {"muir.shards.placement", LIST, "", any_value(), LOW, read_only, honoured,
+     "Puts partitions on given shards, to separate busy ones. Each entry is `topic id:partition:shard`, and shards "
+     "count from 0. Other partitions are spread by a hash."},
+    {"muir.shards.share.threads", BOOLEAN, "true", any_value(), LOW, read_only, honoured,
+     "Whether shards with little load do each other's work instead of waking each other, and share one connection "
+     "to each leader."},
     {"muir.shutdown.drain.timeout.ms", INT, "5000", at_least(0), LOW, read_only, honoured,
      "How long a node that stops, or is upgraded in place, waits for the requests in progress to end and for clients "
      "to read their responses. It closes the connections that are still busy afterwards."},

@@ -22,7 +22,7 @@ constexpr ConfigKey kReplicationKeys[] = {
     {"inter.broker.listener.name", STRING, kNull, any_value(), MEDIUM, read_only, honoured},
     {"leader.imbalance.check.interval.seconds", LONG, "300", at_least(1), HIGH, read_only, honoured},
     {"num.replica.fetchers", INT, "1", at_least(1), HIGH, cluster_wide, no_meaning,
-     "each shard fetches from each leader, see `muir.shards`"},
+     "each busy shard fetches from each leader, see `muir.shards`"},
     {"producer.purgatory.purge.interval.requests", INT, "1000", any_value(), MEDIUM, read_only, no_meaning,
      kNoPurgatory},
     {"replica.fetch.backoff.ms", INT, "1000", at_least(0), MEDIUM, read_only, honoured},

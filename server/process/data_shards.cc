@@ -39,6 +39,7 @@ std::vector<std::unique_ptr<Shard>> make_shards(const BrokerConfig& config) {
   for (std::size_t i = 0; i < count; ++i) {
     shards.push_back(
         std::make_unique<Shard>(ShardId{static_cast<std::uint32_t>(i)}, fmt::format("shard-{}", i), system_clock()));
+    if (count > 1 && config.muir_shards_share_threads) shards.back()->share_threads();
   }
   return shards;
 }

@@ -6,6 +6,7 @@
 
 #include "server/runtime/metrics/shard_metrics.h"
 #include "server/runtime/scheduling.h"
+#include "storage/disk/open_files.h"
 
 namespace muir::server {
 namespace {
@@ -13,6 +14,11 @@ namespace {
 // Hooks may queue other hooks.  With three rounds, one turn writes the appends, wakes the requests that wait for them,
 // and sends the responses.  Later hooks belong to the next turn.
 constexpr int kTurnEndRounds = 3;
+
+// A shard wakes the others from this load on, and after so much work for them in one turn.
+constexpr int kSharedLoadPercentMax = 50;
+constexpr std::chrono::milliseconds kSharedTimeMax{1};
+constexpr std::size_t kSharedTurnsMax = 256;
 
 // Thread names have at most 15 characters.
 void name_thread(const std::string& name) { ::pthread_setname_np(::pthread_self(), name.substr(0, 15).c_str()); }
@@ -48,8 +54,9 @@ void Shard::send(Message& message) {
   if (sender == this) return;
   count_event(Event::messages_sent);
   if (!is_asleep_.load()) return;
+  if (sender == nullptr) return wake_if_asleep();
   // A client whose CPU time is counted pays for the wake-up, so it happens now.
-  if (sender == nullptr || CpuAccount::current() != nullptr) return wake_if_asleep();
+  if (CpuAccount::current() != nullptr && !(sender->serves_receivers_ && shares_threads_)) return wake_if_asleep();
   if (std::ranges::find(sender->to_wake_, this) == sender->to_wake_.end()) sender->to_wake_.push_back(this);
 }
 
@@ -60,8 +67,70 @@ void Shard::wake_if_asleep() {
 }
 
 void Shard::wake_receivers() {
-  for (Shard* const receiver : to_wake_) receiver->wake_if_asleep();
+  std::erase_if(to_wake_, [this](Shard* receiver) {
+    const bool is_woken = !serves_receivers_ || !receiver->shares_threads_;
+    if (is_woken) receiver->wake_if_asleep();
+    return is_woken;
+  });
+}
+
+// The receivers of their messages follow at the end, so each gets those of all the others in one turn.
+void Shard::serve_receivers() {
+  if (to_wake_.empty()) return;
+  const Instant end = clock_.now() + kSharedTimeMax;
+  for (std::size_t i = 0; i < to_wake_.size(); ++i) {
+    Shard& receiver = *to_wake_[i];
+    if (receiver.inbox_.is_empty()) continue;
+    const Instant now = clock_.now();
+    if (end < now || kSharedTurnsMax <= i || !try_turn_for(receiver, now)) receiver.wake_if_asleep();
+  }
   to_wake_.clear();
+}
+
+// Timers, events of sockets and long work stay with the other shard's own thread.
+bool Shard::try_turn_for(Shard& other, Instant now) {
+  if (!serves_receivers_ || !other.has_little_load(now) || !other.is_asleep_.load()) return false;
+  std::unique_lock lock(other.running_, std::try_to_lock);
+  if (!lock || !other.is_asleep_.load()) return false;
+  leave_thread();
+  other.enter_thread();
+  other.serves_receivers_ = true;
+  other.inbox_.drain();
+  other.run_hooks();
+  other.wake_receivers();
+  to_wake_.insert(to_wake_.end(), other.to_wake_.begin(), other.to_wake_.end());
+  other.to_wake_.clear();
+  const bool needs_own_thread = other.has_work() || other.sockets_.has_ready() || other.is_stopping() ||
+                                other.timers_.next().value_or(Instant::max()) < other.sleeps_until_;
+  other.leave_thread();
+  lock.unlock();
+  enter_thread();
+  if (needs_own_thread && other.is_asleep_.exchange(false)) {
+    count_event(Event::wakeups_sent);
+    other.sockets_.wake_up();
+  }
+  return true;
+}
+
+bool Shard::has_little_load(Instant now) const {
+  return shares_threads_ && load_.percent(now, is_asleep_.load()) < kSharedLoadPercentMax;
+}
+
+void Shard::enter_thread() {
+  current_ = this;
+  ShardMetrics::current = metrics_;
+  storage::OpenFiles::set_for_this_thread(open_files_);
+}
+
+void Shard::leave_thread() {
+  metrics_ = ShardMetrics::current;
+  open_files_ = storage::OpenFiles::of_this_thread();
+}
+
+std::chrono::nanoseconds Shard::thread_time() const {
+  timespec time{};
+  ::clock_gettime(thread_clock_, &time);
+  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
 }
 
 void Shard::at_turn_end(TurnEnd& hook) {
@@ -111,10 +180,13 @@ void Shard::wait_for_events(std::optional<Instant::duration> sleep_max) {
   constexpr auto kNoSleep = Instant::duration::zero();
   if (sleep_max == kNoSleep || has_work()) return sockets_.wait(kNoSleep);
   const Instant now = clock_.now();
-  if (const auto deadline = timers_.next())
-    sleep_max = std::min(*deadline - now, sleep_max.value_or(Instant::duration::max()));
+  sleeps_until_ = timers_.next().value_or(Instant::max());
+  if (sleeps_until_ < Instant::max())
+    sleep_max = std::min(sleeps_until_ - now, sleep_max.value_or(Instant::duration::max()));
   is_asleep_.store(true);
-  sockets_.wait(inbox_.is_empty() ? sleep_max : kNoSleep);
+  leave_thread();
+  sockets_.wait(inbox_.is_empty() ? sleep_max : kNoSleep, shares_threads_ ? &running_ : nullptr);
+  enter_thread();
   is_asleep_.store(false);
   const Instant woken_at = clock_.now();
   load_.slept(woken_at - now);
@@ -124,6 +196,7 @@ void Shard::wait_for_events(std::optional<Instant::duration> sleep_max) {
 // Returns whether the turn had work, or has left some.
 bool Shard::take_turn(std::optional<Instant::duration> sleep_max) {
   wait_for_events(sleep_max);
+  serves_receivers_ = shares_threads_ && has_little_load(clock_.now());
   if (ShardMetrics* const metrics = shard_metrics()) metrics->polled_at = clock_.now();
   std::size_t done = sockets_.resume_ready();
   done += inbox_.drain();
@@ -132,15 +205,17 @@ bool Shard::take_turn(std::optional<Instant::duration> sleep_max) {
   timers_.advance(now);
   wake_receivers();
   done += run_hooks();  // Responses to small requests do not wait for the piece.
+  serve_receivers();
   if (do_one_piece()) {
     wake_receivers();
     done += 1 + run_hooks();
+    serve_receivers();
   }
   return done > 0 || !inbox_.is_empty();
 }
 
 bool Shard::run_turn(Instant::duration sleep_max) {
-  CHECK(!thread_.joinable());
+  CHECK(!thread_.joinable() && !shares_threads_);
   Shard* const outer = std::exchange(current_, this);
   const bool is_busy = take_turn(sleep_max);
   current_ = outer;
@@ -149,6 +224,9 @@ bool Shard::run_turn(Instant::duration sleep_max) {
 
 void Shard::loop() {
   current_ = this;
+  std::unique_lock lock(running_, std::defer_lock);
+  if (shares_threads_) lock.lock();
+  ::pthread_getcpuclockid(::pthread_self(), &thread_clock_);
   name_thread(name_);
   ask_for_short_slices();
   while (!stopping_ || tasks_.size() > 0) {

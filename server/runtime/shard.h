@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <thread>
@@ -25,7 +26,13 @@
 #include "wire/base/task.h"
 #include "wire/base/task_group.h"
 
+namespace muir::storage {
+class OpenFiles;
+}
+
 namespace muir::server {
+
+struct ShardMetrics;
 
 using ShardId = StrongId<struct ShardIdTag, std::uint32_t>;
 
@@ -58,6 +65,10 @@ class Shard {
   // Returns the shard of the calling thread, or null if the thread belongs to no shard.
   static Shard* current() { return current_; }
 
+  // Lets this shard run the messages that it sends to a sleeping shard with the same setting, while both have little
+  // load (ADR 140).  So state of a shard is never thread_local: see local().  Call it before start().
+  void share_threads() { shares_threads_ = true; }
+
   void start();
 
   // Runs one loop turn on the calling thread, instead of start().  Tests use it to control their shards and the clock.
@@ -81,7 +92,7 @@ class Shard {
   // Returns the recent share of time in which the loop did not sleep, from 0 to 100.  May be called from any thread.
   int load_percent() const { return load_.percent(clock_.now(), is_asleep_.load()); }
 
-  // Call the functions below only on this shard's own thread, or before start().
+  // Call the functions below only on this shard, or before start().
   ShardId id() const { return id_; }
   const std::string& name() const { return name_; }
   const Clock& clock() const { return clock_; }
@@ -89,6 +100,18 @@ class Shard {
   TaskGroup& tasks() { return tasks_; }
   SocketPoll& sockets() { return sockets_; }
   bool is_stopping() const { return stopping_.load(std::memory_order_relaxed); }
+
+  // Returns the CPU time of this shard's own thread.
+  std::chrono::nanoseconds thread_time() const;
+
+  // Returns this shard's only object of a type, which the first call creates.
+  template <class T>
+  T& local() {
+    static char key;
+    for (const auto& [known, object] : locals_)
+      if (known == &key) return *static_cast<T*>(object.get());
+    return *static_cast<T*>(locals_.emplace_back(&key, std::make_shared<T>()).second.get());
+  }
 
   // Calls `hook` at the end of this loop turn.  Several calls in one turn have the effect of one.
   void at_turn_end(TurnEnd& hook);
@@ -110,12 +133,18 @@ class Shard {
   std::size_t run_hooks();
   void wake_if_asleep();
   void wake_receivers();
+  void serve_receivers();
+  bool try_turn_for(Shard& other, Instant now);
+  bool has_little_load(Instant now) const;
+  void enter_thread();
+  void leave_thread();
   void wait_in(YieldToLoop::Line line, YieldToLoop& piece) { pieces_[static_cast<std::size_t>(line)].push_back(piece); }
   bool do_one_piece();
 
   const ShardId id_;
   const std::string name_;
   const Clock& clock_;
+  std::vector<std::pair<const void*, std::shared_ptr<void>>> locals_;
   SocketPoll sockets_;
   TimerWheel timers_;
   TaskGroup tasks_;
@@ -128,6 +157,14 @@ class Shard {
   std::array<Pieces, YieldToLoop::kLines> pieces_;
   std::size_t last_line_ = 0;  // The queue in pieces_ that ran last.
   std::thread thread_;
+  clockid_t thread_clock_ = CLOCK_THREAD_CPUTIME_ID;
+
+  bool shares_threads_ = false;
+  bool serves_receivers_ = false;  // In this turn.
+  std::mutex running_;             // Held by the thread that runs this shard, if it shares threads.
+  Instant sleeps_until_{};
+  ShardMetrics* metrics_ = nullptr;  // These two keep thread_local pointers while no thread runs this shard.
+  storage::OpenFiles* open_files_ = nullptr;
 
   static thread_local Shard* current_;
 };

@@ -50,13 +50,17 @@ void SocketPoll::wake_up() {
   static_cast<void>(!::write(wake_fd_, &one, sizeof one));
 }
 
-void SocketPoll::wait(std::optional<Instant::duration> sleep) {
+void SocketPoll::wait(std::optional<Instant::duration> sleep, std::mutex* held) {
   std::array<epoll_event, kEventsPerTurn> events;
   const int timeout = news_.empty() ? to_timeout(sleep) : 0;
+  cleared_targets_.clear();
+  if (held != nullptr) held->unlock();
   const int count = wait_for_events(epoll_fd_, events, timeout);
+  if (held != nullptr) held->lock();
   for (int i = 0; i < count; ++i) {
     const epoll_event& event = events[static_cast<std::size_t>(i)];
-    if (auto* socket = static_cast<WatchedSocket*>(event.data.ptr)) socket->happened(event.events);
+    auto* const target = static_cast<WatchedSocket**>(event.data.ptr);
+    if (target != nullptr && *target != nullptr) (*target)->happened(event.events);
   }
 }
 

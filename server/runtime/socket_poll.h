@@ -3,7 +3,10 @@
 #include <coroutine>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
+#include <mutex>
 #include <optional>
+#include <vector>
 
 #include <boost/intrusive/list.hpp>
 
@@ -78,6 +81,7 @@ class WatchedSocket
   void wake();
 
   SocketPoll* poll_;
+  std::unique_ptr<WatchedSocket*> target_;  // The events of epoll point here.
   int fd_;
   bool is_readable_ = false;
   bool is_writable_ = true;
@@ -96,8 +100,10 @@ class SocketPoll {
   ~SocketPoll();  // No socket may be left.
 
   // Sleeps until a socket that a coroutine waits for is ready, until `sleep` has passed, or until another thread calls
-  // wake_up(); without `sleep` there is no time limit.
-  void wait(std::optional<Instant::duration> sleep);
+  // wake_up(); without `sleep` there is no time limit.  `held` is unlocked meanwhile, and another thread that locks it
+  // may use and close the sockets.
+  void wait(std::optional<Instant::duration> sleep, std::mutex* held = nullptr);
+  bool has_ready() const { return !news_.empty(); }
 
   // Resumes the coroutines whose sockets have become ready.  Returns how many sockets were ready.
   std::size_t resume_ready();
@@ -116,11 +122,13 @@ class SocketPoll {
   using Sockets = boost::intrusive::list<WatchedSocket, boost::intrusive::constant_time_size<false>>;
 
   bool watch(WatchedSocket& socket);
+  void unwatch(WatchedSocket& socket);
   void has_news(WatchedSocket& socket);
 
   int epoll_fd_;
   int wake_fd_;
-  Sockets news_;  // Sockets with a wait that can end.
+  Sockets news_;                                                  // Sockets with a wait that can end.
+  std::vector<std::unique_ptr<WatchedSocket*>> cleared_targets_;  // A wait in progress may still have their events.
 };
 
 }  // namespace muir::server

@@ -38,19 +38,19 @@ WatchedSocket::~WatchedSocket() {
 
 void WatchedSocket::close() {
   if (!is_open()) return;
+  poll_->unwatch(*this);
   if (SocketRelease* const release = SocketRelease::current_; release != nullptr && release->fd_ == fd_) {
-    ::epoll_ctl(poll_->epoll_fd_, EPOLL_CTL_DEL, fd_, nullptr);
     release->socket_ = OwnedFd(std::exchange(fd_, -1));
   } else {
     ::shutdown(fd_, SHUT_RDWR);
-    ::close(std::exchange(fd_, -1));  // This also removes it from epoll.
+    ::close(std::exchange(fd_, -1));
   }
   if (!readers_.empty() || !writers_.empty()) poll_->has_news(*this);
 }
 
 void WatchedSocket::leave_poll() {
   CHECK(readers_.empty() && writers_.empty());
-  ::epoll_ctl(poll_->epoll_fd_, EPOLL_CTL_DEL, fd_, nullptr);
+  poll_->unwatch(*this);
   unlink();
 }
 
@@ -84,8 +84,17 @@ void WatchedSocket::wake() {
 bool SocketPoll::watch(WatchedSocket& socket) {
   epoll_event event{};
   event.events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET;
-  event.data.ptr = &socket;
+  socket.target_ = std::make_unique<WatchedSocket*>(&socket);
+  event.data.ptr = static_cast<void*>(socket.target_.get());
   return ::epoll_ctl(epoll_fd_, EPOLL_CTL_ADD, socket.fd(), &event) == 0;
+}
+
+// Closing the descriptor would not remove it from epoll while a new child process has a copy.
+void SocketPoll::unwatch(WatchedSocket& socket) {
+  if (!socket.target_) return;
+  ::epoll_ctl(epoll_fd_, EPOLL_CTL_DEL, socket.fd(), nullptr);
+  *socket.target_ = nullptr;
+  cleared_targets_.push_back(std::move(socket.target_));
 }
 
 void SocketPoll::has_news(WatchedSocket& socket) {

@@ -38,6 +38,7 @@ class OpenFiles {
   // Null on a thread that has none: there a handle keeps its file until it is released.
   static OpenFiles* of_this_thread() { return of_this_thread_; }
   void use_on_this_thread() { of_this_thread_ = this; }
+  static void set_for_this_thread(OpenFiles* files) { of_this_thread_ = files; }
 
   std::size_t size() const { return files_.size(); }
   std::size_t limit() const { return limit_; }

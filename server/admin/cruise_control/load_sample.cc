@@ -50,7 +50,7 @@ void add_totals(const ShardMetrics& metrics, LoadSample& sample) {
 Task<void> add_shard(HostedReplicas& replicas, std::size_t shard, LoadSample& sample) {
   const ShardMetrics& metrics = *shard_metrics();
   add_totals(metrics, sample);
-  sample.shard_cpu += time_of(CLOCK_THREAD_CPUTIME_ID) / std::ssize(replicas.shards());
+  sample.shard_cpu += Shard::current()->thread_time() / std::ssize(replicas.shards());
   TurnBudget budget;
   for (auto& [id, topic] : sample.topics) {
     if (budget.is_spent(1)) co_await budget.next();

@@ -58,7 +58,8 @@ PartitionSample sample_of(const Partition& partition, NodeId self, std::int64_t 
           .size_bytes = log.size_bytes(),
           .retention_bytes = log.config().retention_bytes,
           .segments = log.segment_count(),
-          .producers = log.producers().producers().size()};
+          .producers = log.producers().producers().size(),
+          .index_memory_bytes = log.index_memory_bytes()};
 }
 
 std::int64_t late_transactions_before_ms(const Services& services) {

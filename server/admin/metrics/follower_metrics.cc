@@ -9,7 +9,7 @@
 namespace muir::server {
 namespace {
 
-// Each shard has a fetcher for each leader, as each of Kafka's num.replica.fetchers has.
+// Each shard can have a fetcher for each leader, as each of Kafka's num.replica.fetchers has.
 Labels fetcher_labels(std::size_t shard, NodeId leader) {
   return {{"clientId", fmt::format("ReplicaFetcherThread-{}-{}", shard, leader.value)}};
 }

@@ -128,7 +128,7 @@ Task<void> MetricsCollector::sample_shard(std::size_t index, ShardSample& sample
   const Services& services = sources_.services;
   sample.name = shards_[index]->name();
   sample.metrics = metrics_[index];
-  sample.cpu_time = CpuAccount::thread_time();
+  sample.cpu_time = shards_[index]->thread_time();
   if (index >= services.shards.size() && shards_[index] != sources_.net.listener_shard()) co_return;
   sample.request_bytes = sources_.net.request_bytes(index);
   sources_.net.visit_sessions(index, [&sample](const Session& session) { count_software(session, sample); });
@@ -206,6 +206,7 @@ void MetricsCollector::write(Exposition& out, const auth::TlsContext* admin_tls)
   Scrape scrape{sample, recent_, out, series_detail_of(sources_.services.config)};
   write_request_metrics(scrape);
   write_network_metrics(scrape);
+  write_heap_metrics(scrape);
   if (sample.controller_shard) write_metadata_metrics(scrape);
   if (sample.is_controller) write_controller_metrics(scrape);
   if (sample.broker) {

@@ -52,6 +52,7 @@ struct PartitionSample {
   std::int64_t retention_bytes = -1;
   std::size_t segments = 0;
   std::size_t producers = 0;
+  std::size_t index_memory_bytes = 0;
 };
 
 using TopicAndPartition = std::pair<std::string, std::int32_t>;

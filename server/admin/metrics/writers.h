@@ -80,6 +80,7 @@ void write_controller_metrics(const Scrape& scrape);
 void write_proxy_link_metrics(Exposition& out, const ListenerLinkStatuses& links, Instant now);
 void write_upstream_metrics(const Scrape& scrape);
 void write_coordinator_metrics(const Scrape& scrape);
+void write_heap_metrics(const Scrape& scrape);
 void write_follower_metrics(const Scrape& scrape, const std::string& inter_broker_listener);
 void write_broker_metrics(const Scrape& scrape);
 void write_lag_metrics(const Scrape& scrape);

@@ -19,9 +19,6 @@
 namespace muir::server {
 namespace {
 
-constexpr std::chrono::seconds kProbeCallTimeout{5};
-constexpr std::chrono::hours kCallTimeoutMax{24};
-
 ConfigResult<> check_manager_classes(const BrokerConfig& config) {
   constexpr const char* kStorage = "remote.log.storage.manager.class.name";
   constexpr const char* kMetadata = "remote.log.metadata.manager.class.name";
@@ -87,7 +84,13 @@ ConfigResult<TieredStore> open_backend(const StoreOptions& options, std::chrono:
   return described(storage::open_file_store(options.text("storage.root")), options, "file", "storage.root");
 }
 
-ConfigResult<TieredStore> open_with_timeout(const BrokerConfig& config, std::chrono::milliseconds call_timeout_max) {
+}  // namespace
+
+bool is_tiering_enabled(const BrokerConfig& config) {
+  return config.value("remote.log.storage.system.enable") == "true";
+}
+
+ConfigResult<TieredStore> open_tiered_store(const BrokerConfig& config, std::chrono::milliseconds call_timeout_max) {
   for (const auto check : {check_manager_classes, check_metadata_topic, check_default_retention})
     if (auto checked = check(config); !checked) return checked.error();
   const auto options = StoreOptions::read(config);
@@ -102,46 +105,6 @@ ConfigResult<TieredStore> open_with_timeout(const BrokerConfig& config, std::chr
   if (!segments) return invalid_config("Failed to open the tiered store: " + segments.error().message);
   store->segments = std::move(*segments);
   return store;
-}
-
-storage::StoreError probe_failure(std::string_view action, const storage::StoreError& error) {
-  return {error.kind, fmt::format("failed to {} an object: {}", action, error.message)};
-}
-
-storage::StoreResult<> write_read_and_delete(const TieredStore& store) {
-  const std::string content = "muir-probe-" + Uuid::random().to_string();
-  const std::string name = store.key_prefix + content;
-  ByteView rest = muir::as_bytes(content);
-  const auto written = store.objects->put(name, [&] { return std::exchange(rest, {}); });
-  if (!written) return probe_failure("write", written.error());
-  OwnedBytes range(content.size() - 1);
-  const auto read = store.objects->read(name, 1, range);
-  const auto removed = store.objects->remove(name);
-  if (!read) return probe_failure("read", read.error());
-  if (as_text(range) != content.substr(1))
-    return probe_failure("read", {storage::StoreError::Kind::damaged, "the bytes are not those that were written"});
-  if (!removed) return probe_failure("delete", removed.error());
-  return {};
-}
-
-}  // namespace
-
-bool is_tiering_enabled(const BrokerConfig& config) {
-  return config.value("remote.log.storage.system.enable") == "true";
-}
-
-ConfigResult<TieredStore> open_tiered_store(const BrokerConfig& config) {
-  return open_with_timeout(config, kCallTimeoutMax);
-}
-
-ConfigResult<std::string> probe_tiered_store(const BrokerConfig& config) {
-  const auto store = open_with_timeout(config, kProbeCallTimeout);
-  if (!store) return store.error();
-  const auto probed = write_read_and_delete(*store);
-  if (probed) return std::string();
-  const storage::StoreError& error = probed.error();
-  if (error.kind == storage::StoreError::Kind::unavailable) return error.message;
-  return invalid_config(fmt::format("The tiered store {} cannot be used: {}", store->description, error.message));
 }
 
 }  // namespace muir::server

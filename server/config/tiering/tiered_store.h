@@ -21,7 +21,8 @@ struct TieredStore {
 bool is_tiering_enabled(const BrokerConfig& config);
 
 // Checks the settings and reads key files.  Does not contact the store.  Blocks.
-ConfigResult<TieredStore> open_tiered_store(const BrokerConfig& config);
+ConfigResult<TieredStore> open_tiered_store(const BrokerConfig& config,
+                                            std::chrono::milliseconds call_timeout_max = std::chrono::hours{24});
 
 // Writes, reads and deletes a small object within some seconds.  Fails if the store rejects that.  If the store is only
 // unavailable, returns a warning: a broker must be able to restart during an outage.  Otherwise returns an empty text.

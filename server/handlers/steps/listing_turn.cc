@@ -12,7 +12,7 @@ namespace {
 // The place of one request in the queue of its tenant.  A queue exists only while it has requests.
 class ListingPlace {
  public:
-  explicit ListingPlace(const Tenant* tenant) : entry_(queues().try_emplace({Shard::current(), tenant}).first) {
+  explicit ListingPlace(const Tenant* tenant) : entry_(queues().try_emplace(tenant).first) {
     ++entry_->second.requests;
   }
   ListingPlace(const ListingPlace&) = delete;
@@ -36,12 +36,9 @@ class ListingPlace {
     storage::AppendQueue order;
     std::size_t requests = 0;
   };
-  using Queues = std::map<std::pair<const Shard*, const Tenant*>, Queue>;
+  using Queues = std::map<const Tenant*, Queue>;
 
-  static Queues& queues() {
-    thread_local Queues all;
-    return all;
-  }
+  static Queues& queues() { return Shard::current()->local<Queues>(); }
 
   const Queues::iterator entry_;
   std::optional<storage::AppendQueue::Turn> turn_;

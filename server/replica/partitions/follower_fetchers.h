@@ -10,14 +10,16 @@
 
 namespace muir::server {
 
-// Copies the partitions of one shard from their leaders, with one LeaderFetcher and one connection for each leader.
+// Copies the partitions of one shard from their leaders, and runs the LeaderFetchers of that shard.
 // Owner: the ReplicaManager; used on the shard.
 class FollowerFetchers {
  public:
-  // `shard`, `pool`, `cluster` and `settings` outlive this object.
-  FollowerFetchers(Shard& shard, Pool& pool, const ImageLiveness& cluster, const LeaderFetcher::Settings& settings,
-                   std::shared_ptr<const NodeSecurity> security)
-      : shard_(shard), pool_(pool), cluster_(cluster), settings_(settings), security_(std::move(security)) {}
+  using OfAllShards = std::vector<std::unique_ptr<FollowerFetchers>>;
+
+  // All that is passed by reference outlives this object.
+  FollowerFetchers(Shard& shard, const OfAllShards& all, Pool& pool, const ImageLiveness& cluster,
+                   const LeaderFetcher::Settings& settings, std::shared_ptr<const NodeSecurity> security)
+      : shard_(shard), all_(all), pool_(pool), cluster_(cluster), settings_(settings), security_(std::move(security)) {}
 
   // Copies the partition from its present leader, if it follows one.
   void follow(const std::shared_ptr<Partition>& partition);
@@ -27,13 +29,15 @@ class FollowerFetchers {
 
   // Returns null after close().
   DamageRepairs* repairs();
-  // Returns when nothing is copied any more.
+  // Nothing is copied any more when this has returned on all shards.
   Task<void> close();
 
  private:
   NodeDialer make_dialer(std::string_view purpose) const;
+  Task<void> serve(NodeId leader, FollowedPartitions& partitions, FollowedPartitions::Notice notice);
 
   Shard& shard_;
+  const OfAllShards& all_;
   Pool& pool_;
   const ImageLiveness& cluster_;
   const LeaderFetcher::Settings& settings_;
@@ -41,6 +45,7 @@ class FollowerFetchers {
   std::unique_ptr<NodeDialer> dialer_;      // Null before the first partition follows.
   std::unique_ptr<DamageRepairs> repairs_;  // Null before the first repair.
   std::map<NodeId, std::unique_ptr<LeaderFetcher>> by_leader_;
+  std::map<NodeId, std::unique_ptr<FollowedPartitions>> followed_;
   TaskGroup fetching_;
   bool is_closed_ = false;
 };

@@ -16,7 +16,7 @@ class FollowerSession {
  public:
   struct Wanted {
     FollowPosition position;
-    StoredTopicView topic;  // Lives until the request has ended.
+    StoredTopic topic;
   };
 
   // Adds a partition to the next requests, or changes its position.

@@ -72,12 +72,27 @@ void ShardReplicas::note_awaited_followers(const Partition& partition) {
     AwaitedFollower& awaited = awaited_[follower];
     awaited.partition = partition.id().key;
     awaited.watches.tell_once();
+    if (!hurry_others_ || Shard::current() == nullptr) continue;
+    const Instant now = Shard::current()->clock().now();
+    if (now + kHurryTime / 2 < awaited.others_hurried_until) continue;
+    awaited.others_hurried_until = now + kHurryTime;
+    hurry_others_(follower);
   }
+}
+
+Task<void> ShardReplicas::hurry(NodeId follower) {
+  AwaitedFollower& awaited = awaited_[follower];
+  awaited.hurried_until = Shard::current()->clock().now() + kHurryTime;
+  awaited.watches.tell_once();
+  co_return;
 }
 
 bool ShardReplicas::awaits_first_fetch_of(NodeId follower) const {
   const auto awaited = awaited_.find(follower);
-  const auto hosted = awaited == awaited_.end() ? hosted_.end() : hosted_.find(awaited->second.partition);
+  if (awaited == awaited_.end()) return false;
+  const Shard* const here = Shard::current();
+  if (here != nullptr && here->clock().now() < awaited->second.hurried_until) return true;
+  const auto hosted = hosted_.find(awaited->second.partition);
   return hosted != hosted_.end() && hosted->second.partition->state().awaits_first_fetch_of(follower);
 }
 
@@ -102,12 +117,26 @@ std::vector<std::shared_ptr<Partition>> ShardReplicas::take_those_with_timed_cho
   return partitions;
 }
 
-HostedReplicas::HostedReplicas(std::vector<Shard*> shards) : shards_(std::move(shards)) {
+HostedReplicas::HostedReplicas(std::vector<Shard*> shards, const std::vector<ShardPlacement>& placement)
+    : shards_(std::move(shards)) {
   CHECK(!shards_.empty());
   for (std::size_t i = 0; i < shards_.size(); ++i) replicas_.push_back(std::make_unique<ShardReplicas>());
+  for (const ShardPlacement& one : placement) placed_[{one.topic_id, one.partition}] = one.shard;
+  if (shards_.size() == 1) return;
+  for (const auto& one : replicas_) one->hurry_others_ = [this](NodeId follower) { hurry_on_other_shards(follower); };
+}
+
+void HostedReplicas::hurry_on_other_shards(NodeId follower) {
+  Shard* const here = Shard::current();
+  for (std::size_t i = 0; i < shards_.size(); ++i) {
+    if (shards_[i] == here || here->is_stopping()) continue;
+    here->tasks().spawn("hurry a follower", call(*shards_[i], [this, i, follower] { return on(i).hurry(follower); }));
+  }
 }
 
 std::size_t HostedReplicas::shard_index(const PartitionKey& key) const {
+  if (shards_.size() == 1) return 0;
+  if (!placed_.empty() && placed_.contains(key)) return placed_.at(key);
   return (std::hash<Uuid>{}(key.topic_id) + static_cast<std::size_t>(key.partition.value)) % shards_.size();
 }
 

@@ -12,6 +12,7 @@
 
 #include <boost/intrusive/list.hpp>
 
+#include "server/config/shard_placement.h"
 #include "server/errors/replica_errc.h"
 #include "server/replica/partitions/partition.h"
 #include "server/replica/partitions/topic_id_partition.h"
@@ -51,12 +52,15 @@ class ShardReplicas {
   std::size_t size() const { return hosted_.size(); }
 
   // Returns whether a leader here needs the first fetch of this follower to commit records.  Only the last such
-  // partition is remembered.
+  // partition is remembered.  A need on another shard counts for kHurryTime, because a session can span shards.
   bool awaits_first_fetch_of(NodeId follower) const;
   // Notifies `watch` once, when that may have become true.
   void watch_for_awaited(NodeId follower, PartitionWatch& watch) { awaited_[follower].watches.add(watch); }
 
  private:
+  friend class HostedReplicas;
+  static constexpr std::chrono::milliseconds kHurryTime{1000};
+
   enum class Absence { remote, offline };
 
   struct Hosted : boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
@@ -71,11 +75,15 @@ class ShardReplicas {
   struct AwaitedFollower {
     PartitionKey partition;
     PartitionWatches watches;
+    Instant hurried_until{};
+    Instant others_hurried_until{};
   };
 
   std::shared_ptr<Partition> remove(const PartitionKey& key);
   void note_awaited_followers(const Partition& partition);
+  Task<void> hurry(NodeId follower);
 
+  std::function<void(NodeId)> hurry_others_;  // Empty with one shard.
   std::unordered_map<PartitionKey, Hosted> hosted_;
   boost::intrusive::list<Hosted, boost::intrusive::constant_time_size<false>> by_last_move_;  // The newest is last.
   std::deque<Removal> removals_;                                                              // The newest is last.
@@ -90,7 +98,7 @@ class ShardReplicas {
 // The shards outlive it; their number never changes.  May be asked on any thread; what a shard holds is touched there.
 class HostedReplicas {
  public:
-  explicit HostedReplicas(std::vector<Shard*> shards);
+  explicit HostedReplicas(std::vector<Shard*> shards, const std::vector<ShardPlacement>& placement = {});
 
   // Partitions of one topic lie on neighbouring shards, so that a topic with as many partitions as shards uses all.
   Shard& home_of(const PartitionKey& key) const;
@@ -123,7 +131,10 @@ class HostedReplicas {
     co_return co_await function(**partition);
   }
 
+  void hurry_on_other_shards(NodeId follower);
+
   std::vector<Shard*> shards_;
+  std::unordered_map<PartitionKey, std::size_t> placed_;
   std::vector<std::unique_ptr<ShardReplicas>> replicas_;
   std::atomic<bool> has_follower_fetches_{false};
 };

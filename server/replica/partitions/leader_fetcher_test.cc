@@ -34,7 +34,7 @@ struct LeaderFetcherTest : ::testing::Test, testing::TestBroker {
     });
     register_leader();
     follow(partition, 1);
-    fetcher.add(partition);
+    followed.add(partition);
   }
   ~LeaderFetcherTest() override {
     fetcher.close();
@@ -78,6 +78,8 @@ struct LeaderFetcherTest : ::testing::Test, testing::TestBroker {
   LeaderFetcher::Settings settings{
       .self = NodeId{1}, .listener = "INTERNAL", .wait_max = 500ms, .backoff = 1s, .timeout = 30s, .patience = 2s};
   LeaderFetcher fetcher{NodeId{2}, cluster, dialer, settings};
+  FollowedPartitions followed{{shard, shard, NodeId{1}, NodeId{2}, 1s,
+                               [this](Shard&, auto& partitions, auto notice) { fetcher.serve(partitions, notice); }}};
   wire::FetchResponse::PartitionData fetched;
   std::int64_t listed_offset = 0;  // Both the start and the end of the leader's log.
   wire::ErrorCode listed_error = wire::ErrorCode::NONE;

@@ -9,6 +9,7 @@
 #include "server/replica/partitions/log_cleaner.h"
 #include "server/replica/partitions/remains_keeper.h"
 #include "server/replica/partitions/replica_manager.h"
+#include "server/runtime/broadcast.h"
 #include "server/runtime/log.h"
 #include "storage/disk/open_files.h"
 
@@ -191,6 +192,7 @@ Task<void> ReplicaManager::stop() {
   withdrawals_.stop();
   topics_without_log_.clear();
   co_await cleaner_->stop();
+  co_await broadcast(replicas_.shards(), [this] { return fetchers_[Shard::current()->id().value]->close(); });
   TaskGroup closing;
   for (std::size_t shard = 0; shard < replicas_.shards().size(); ++shard)
     closing.spawn("close the logs of a shard", close_on(shard));
@@ -199,7 +201,6 @@ Task<void> ReplicaManager::stop() {
 }
 
 Task<void> ReplicaManager::close_on(std::size_t shard) {
-  co_await call(*replicas_.shards()[shard], [&] { return fetchers_[shard]->close(); });
   const auto dirty =
       co_await call(*replicas_.shards()[shard], [&] { return close_at_home(replicas_.on(shard), *periodic_[shard]); });
   dirty_.insert(dirty_.end(), dirty.begin(), dirty.end());

@@ -84,7 +84,8 @@ ReplicaManager::ReplicaManager(Shard& shard, HostedReplicas& replicas, LogManage
       remains_(std::make_unique<RemainsKeeper>(*config_, logs, pool)),
       fetcher_settings_(LeaderFetcher::Settings::from(*config_)) {
   for (Shard* const home : replicas_.shards())
-    fetchers_.push_back(std::make_unique<FollowerFetchers>(*home, pool_, liveness_, fetcher_settings_, security));
+    fetchers_.push_back(
+        std::make_unique<FollowerFetchers>(*home, fetchers_, pool_, liveness_, fetcher_settings_, security));
   for (Shard* const home : replicas_.shards()) periodic_.push_back(std::make_unique<Periodic>(*home));
   periodic_.push_back(std::make_unique<Periodic>(shard_));
   set_rates();

@@ -4,6 +4,7 @@
 
 #include <boost/intrusive/list.hpp>
 
+#include "server/runtime/shard.h"
 #include "wire/base/clock.h"
 
 namespace muir::server {
@@ -14,23 +15,20 @@ namespace muir::server {
 class StorageWait
     : public boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
  public:
-  explicit StorageWait(Instant now) : began_(now) { of_this_thread().push_back(*this); }
+  explicit StorageWait(Instant now) : began_(now) { of_this_shard().push_back(*this); }
   StorageWait(const StorageWait&) = delete;
   StorageWait& operator=(const StorageWait&) = delete;
 
   // Returns when the oldest wait of the calling shard began.
   static std::optional<Instant> oldest() {
-    if (of_this_thread().empty()) return std::nullopt;
-    return of_this_thread().front().began_;
+    if (of_this_shard().empty()) return std::nullopt;
+    return of_this_shard().front().began_;
   }
 
  private:
   using List = boost::intrusive::list<StorageWait, boost::intrusive::constant_time_size<false>>;
 
-  static List& of_this_thread() {
-    thread_local List waits;
-    return waits;
-  }
+  static List& of_this_shard() { return Shard::current()->local<List>(); }
 
   const Instant began_;
 };

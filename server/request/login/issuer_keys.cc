@@ -56,7 +56,10 @@ std::unique_ptr<Pool> start_fetch_thread() {
 // The tenant controls this server.  The fetch has its own thread, because a few hanging servers would fill any shared
 // pool.  It follows no redirect, which could lead into the operator's network.
 Task<Fetched> fetch_for_tenant(const OAuth& oauth) {
-  static thread_local int running = 0;
+  struct Fetches {
+    int running = 0;
+  };
+  int& running = Shard::current()->local<Fetches>().running;
   const std::unique_ptr<Pool> own_thread = running < kTenantFetchesMax ? start_fetch_thread() : nullptr;
   if (own_thread == nullptr) co_return std::string("no thread is available for the request");
   ++running;

@@ -19,6 +19,7 @@ const SettingChoice kSettingChoices[] = {
     {"transaction.state.log.num.partitions", {"1", "2"}},
     {"share.coordinator.state.topic.num.partitions", {"1", "2"}},
     {"muir.shards", {"1", "2", "2", "3", "4"}},
+    {"muir.shards.share.threads", {nullptr, nullptr, "false"}},
     {"muir.fast.failure.detection", {nullptr, nullptr, "false"}},
     {"leader.imbalance.check.interval.seconds", {nullptr, "3", "10"}},
     {"replica.lag.time.max.ms", {nullptr, "3000", "3000", "10000"}},
