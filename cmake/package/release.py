@@ -8,25 +8,18 @@ import hashlib
 import os
 import pathlib
 import shutil
-import subprocess
 import sys
 import tempfile
 
 import sbom
 from bundle import Bundle
 from debian_root import DebianRoot, native_architecture, output_of
+from optimized_build import OPTIMIZED, build, build_optimized, run
 from package_version import ROOT, package_version, version_number
 
 BUILD = ROOT / "build"
 OUTPUT = BUILD / "release"
 CHECKSUMS = "SHA256SUMS"
-
-
-def run(*command: object) -> None:
-    """Runs a long command with its output."""
-    words = [str(word) for word in command]
-    if subprocess.run(words, cwd=ROOT, check=False).returncode != 0:
-        raise SystemExit(f"{' '.join(words)} failed")
 
 
 def clean_commit() -> str:
@@ -50,19 +43,17 @@ class Release:
         self.version = package_version()
         self.name = f"muir-{file_version(self.version)}"
 
-    def add_archive(self, preset: str, build: pathlib.Path) -> Bundle:
-        print(f"== the program and its archive: {preset}", flush=True)
-        run("cmake", "--preset", preset, "-DMUIR_TESTS=OFF", "-DMUIR_COMMIT=", "--log-level=WARNING")
-        run("cmake", "--build", "--preset", preset, "--target", "muir", "launcher")
-        bundle = Bundle(build, self.scratch / preset, self.version)
+    def add_archive(self, built: pathlib.Path) -> Bundle:
+        print(f"== the archive of {built.relative_to(ROOT)}", flush=True)
+        bundle = Bundle(built, self.scratch / built.name, self.version)
         name = f"{self.name}-linux-{bundle.root.architecture}"
         bundle.write_archive(self.output, name)
         (self.output / f"{name}.cdx.json").write_text(bundle.bill, encoding="utf-8")
         return bundle
 
-    def add_debian_package(self, build: pathlib.Path, *settings: str) -> pathlib.Path:
+    def add_debian_package(self, built: pathlib.Path, *settings: str) -> pathlib.Path:
         folder = pathlib.Path(tempfile.mkdtemp(dir=self.scratch))
-        output_of("cpack", "--config", build / "CPackConfig.cmake", "-B", folder,
+        output_of("cpack", "--config", built / "CPackConfig.cmake", "-B", folder,
                   *(word for setting in (f"CPACK_OUTPUT_FILE_PREFIX={folder}", *settings) for word in ("-D", setting)))
         shutil.copy(next(folder.glob("*.cdx.json")), self.output)
         return pathlib.Path(shutil.copy(next(folder.glob("*.deb")), self.output))
@@ -87,13 +78,13 @@ class Release:
         output_of(helm, "package", ROOT / "docker/chart", "--version", version, "--app-version", version, "--destination", self.output)
 
     def add_everything(self) -> None:
-        native = self.add_archive("release", BUILD)
+        native = self.add_archive(build_optimized())
         native.write_rpm(self.output)
-        package = self.add_debian_package(BUILD)
+        package = self.add_debian_package(OPTIMIZED)
         self.add_image(native)
         self.add_chart()
         run(ROOT / "cmake/make-arm64-root")
-        self.add_archive("arm64", BUILD / "arm64").write_rpm(self.output)
+        self.add_archive(build("arm64", BUILD / "arm64")).write_rpm(self.output)
         # dpkg-shlibdeps knows only this machine's libraries.  Their packages have the same names on arm64.
         depends = output_of("dpkg-deb", "--field", package, "Depends").strip()
         self.add_debian_package(BUILD / "arm64", "CPACK_DEBIAN_PACKAGE_ARCHITECTURE=arm64", "CPACK_DEBIAN_PACKAGE_SHLIBDEPS=OFF",
@@ -128,7 +119,7 @@ def main(arguments: list[str]) -> None:
     with tempfile.TemporaryDirectory(prefix="release-", dir=BUILD) as scratch:
         release = Release(pathlib.Path(scratch))
         if arguments == ["archive"]:
-            release.add_archive("release", BUILD)
+            release.add_archive(build("release", BUILD))
         else:
             release.add_everything()
         if clean_commit() != commit:

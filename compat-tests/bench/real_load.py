@@ -19,7 +19,7 @@ SECURITY = {
     "listener.name.secure.plain.sasl.jaas.config": LOGIN.format("node") + ' user_node="node-secret" user_shop="shop-secret";',
     "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:node;User:ANONYMOUS",
     "group.initial.rebalance.delay.ms": "0"}
-TOPIC_TYPE, GROUP_TYPE, PREFIXED, READ, WRITE, ALLOW = 2, 3, 4, 3, 4, 3
+TOPIC_TYPE, GROUP_TYPE, TRANSACTION_TYPE, PREFIXED, READ, WRITE, ALLOW = 2, 3, 5, 4, 3, 4, 3
 
 
 class SecureCluster(Cluster):
@@ -33,9 +33,13 @@ class SecureCluster(Cluster):
         addresses = [f"127.0.0.1:{port}" for port in free_ports(len(self.nodes))]
         for node, address in zip(self.nodes, addresses, strict=True):
             node.settings = settings | SECURITY | trust | keys | {"listeners": f"{node.listeners},SECURE://{address}"}
-        client = trust | {"bootstrap.servers": ",".join(addresses), "security.protocol": "SASL_SSL", "sasl.mechanism": "PLAIN",
-                          "sasl.jaas.config": LOGIN.format("shop") + ";", "compression.type": "lz4"}
+        self.client = trust | {"bootstrap.servers": ",".join(addresses), "security.protocol": "SASL_SSL", "sasl.mechanism": "PLAIN",
+                               "sasl.jaas.config": LOGIN.format("shop") + ";", "compression.type": "lz4"}
         self.client_file = folder / "client.properties"
+        self.use(TOPIC, {})
+
+    def use(self, topic: tuple[str, int], client_settings: dict[str, str]) -> None:
+        self.topic, client = topic, self.client | client_settings
         self.client_file.write_text("".join(f"{key}={value}\n" for key, value in client.items()), encoding="utf-8")
 
     def create_topic_and_acls(self) -> None:
@@ -44,6 +48,6 @@ class SecureCluster(Cluster):
         client.must("CreateAcls", creations=[
             {"resource_type": kind, "resource_name": TOPIC[0], "resource_pattern_type": PREFIXED, "principal": "User:shop", "host": "*",
              "operation": operation, "permission_type": ALLOW}
-            for kind, operation in ((TOPIC_TYPE, READ), (TOPIC_TYPE, WRITE), (GROUP_TYPE, READ))])
+            for kind, operation in ((TOPIC_TYPE, READ), (TOPIC_TYPE, WRITE), (GROUP_TYPE, READ), (TRANSACTION_TYPE, WRITE))])
         client.close()
         cluster_topics.add_topics(self.nodes, [TOPIC])

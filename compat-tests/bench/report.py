@@ -77,7 +77,7 @@ def write(client: StockClient, cluster: Cluster, rate: int, seconds: float) -> d
     skipped = int(rate * seconds * LEAD_IN)
     records = skipped + max(int(rate * seconds), 1)
     is_real = isinstance(cluster, real_load.SecureCluster)
-    load = ("real", cluster.client_file, *real_load.TOPIC) if is_real else ("write", cluster.bootstrap, *STEADY)
+    load = ("real", cluster.client_file, *cluster.topic) if is_real else ("write", cluster.bootstrap, *STEADY)
     with metered(pids_of(cluster)) as usage:
         latencies = client.call(*load, records, rate)
     return {**cost(usage, records / 1e6), **percentiles_ms("acknowledged", latencies["acknowledged"][skipped:]),
@@ -124,7 +124,7 @@ class Report:
                 break
             self.measure_writes(idle_point(partitions), self.java, IDLE_RATE)
 
-    def run_real(self) -> None:
+    def warm_up_real(self) -> None:
         for name, seconds in (MUIR, self.options.warm_up / 10), (KAFKA, self.options.warm_up):
             cluster = self.clusters[name]
             cluster.create_topic_and_acls()
@@ -133,6 +133,9 @@ class Report:
                 while time.monotonic() < end:
                     write(self.java, cluster, REAL_RATE, 2)
                     time.sleep(1)  # For the compilers.
+
+    def run_real(self) -> None:
+        self.warm_up_real()
         self.measure_writes(REAL_POINT, self.java, REAL_RATE)
         with self.findings.part(HIGHEST_POINT), self.java.session(), self.taking_turns() as run_only:
             self.points[HIGHEST_POINT] = {name: [{"rate": rate}] for name, rate in self.highest_rates(run_only).items()}

@@ -8,7 +8,7 @@ command to the next, so a slice opens no connections.  Records have 1 KiB.
       of each record since it was due.  A record that is lost or arrives twice ends the program.
   real SETTINGS_FILE TOPIC PARTITIONS RECORDS RATE
       The same with three producers, keys, values that are half zeros, and two consumer groups.  `received` is the time
-      of the later group.  Only the Java program has this command.
+      of the later group.  Only the Java program has this command.  The keys `load.*` of the file change the load: see sweep.py.
   read BOOTSTRAP TOPIC PARTITIONS RECORDS
       Reads the topic from its beginning.  `bytes` is the size of all values.
   close

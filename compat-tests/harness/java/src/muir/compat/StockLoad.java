@@ -139,13 +139,13 @@ public final class StockLoad {
         private final List<KafkaProducer<byte[], byte[]>> producers = new ArrayList<>();
         private final List<KafkaConsumer<byte[], byte[]>> consumers = new ArrayList<>();
         private final List<Thread> threads = new ArrayList<>();
+        private final Properties settings = new Properties();
         private volatile Slice current;
 
         /** For the real load, `cluster` is a file with the clients' settings. */
         Writer(String cluster, List<TopicPartition> partitions, boolean isReal) throws IOException {
             this.topic = partitions.get(0).topic();
             this.isReal = isReal;
-            var settings = new Properties();
             if (isReal) {
                 try (var file = new FileReader(cluster, StandardCharsets.UTF_8)) {
                     settings.load(file);
@@ -153,10 +153,15 @@ public final class StockLoad {
             } else {
                 settings.put("bootstrap.servers", cluster);
             }
-            while (producers.size() < (isReal ? REAL_PRODUCERS : 1)) {
+            while (producers.size() < count("producers", isReal ? REAL_PRODUCERS : 1)) {
+                if (count("transaction.records", 0) > 0) settings.put("transactional.id", topic + "-" + producers.size());
                 producers.add(new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer()));
             }
-            while (consumers.size() < (isReal ? REAL_GROUPS : 1)) {
+            if (settings.containsKey("transactional.id")) {
+                producers.forEach(KafkaProducer::initTransactions);
+                producers.forEach(KafkaProducer::beginTransaction);
+            }
+            while (consumers.size() < count("groups", isReal ? REAL_GROUPS : 1)) {
                 var consumer = isReal ? member(settings, topic) : consumer(cluster, partitions);
                 consumer.seekToEnd(partitions);
                 partitions.forEach(consumer::position);
@@ -165,6 +170,25 @@ public final class StockLoad {
                 threads.add(new Thread(() -> follow(consumer, number)));
             }
             threads.forEach(Thread::start);
+        }
+
+        private int count(String name, int byDefault) {
+            return Integer.parseInt(settings.getProperty("load." + name, String.valueOf(byDefault)));
+        }
+
+        /** A consumer that gets an aborted record fails, because its value has no index. */
+        private void endTransactions() {
+            for (var producer : producers) {
+                producer.commitTransaction();
+                producer.beginTransaction();
+            }
+            for (int abort = 0; abort < count("aborts", 0); abort++) {
+                var producer = producers.get(abort % producers.size());
+                producer.send(new ProducerRecord<>(topic, new byte[] {(byte) abort}, new byte[1]));
+                producer.flush();
+                producer.abortTransaction();
+                producer.beginTransaction();
+            }
         }
 
         private void follow(KafkaConsumer<byte[], byte[]> consumer, int number) {
@@ -180,20 +204,23 @@ public final class StockLoad {
         }
 
         String write(int records, int rate) throws InterruptedException {
-            byte[] noise = new byte[RECORD_BYTES << 8];
+            int recordBytes = count("record.bytes", RECORD_BYTES);
+            int transactionRecords = count("transaction.records", 0);
+            byte[] noise = new byte[recordBytes << 8];
             new Random(0).nextBytes(noise);
-            byte[] value = new byte[RECORD_BYTES];
+            byte[] value = new byte[recordBytes];
             var slice = current = new Slice(records, rate, consumers.size());
             for (int next = 0; next < records; next++) {
                 int index = next;
                 while (System.nanoTime() < slice.due(index)) LockSupport.parkNanos(slice.due(index) - System.nanoTime());
-                System.arraycopy(noise, index % 256 * RECORD_BYTES, value, 0, isReal ? RECORD_BYTES / 2 : RECORD_BYTES);
+                System.arraycopy(noise, index % 256 * recordBytes, value, 0, isReal ? recordBytes / 2 : recordBytes);
                 ByteBuffer.wrap(value).putInt(index);
                 byte[] key = isReal ? Arrays.copyOf(value, 16) : null;
                 producers.get(index % producers.size()).send(new ProducerRecord<>(topic, key, value), (stored, failure) -> {
                     if (failure != null) fail(failure);
                     slice.note(slice.acknowledged, index);
                 });
+                if (transactionRecords > 0 && (records - 1 - index) % transactionRecords == 0) endTransactions();
             }
             if (!slice.events.await(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
                 throw new IllegalStateException(slice.events.getCount() + " acknowledgements or records did not arrive");
