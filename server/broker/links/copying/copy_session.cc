@@ -25,7 +25,7 @@ void CopySession::include(const CopiedPartition& copy) {
   position.leader_epoch = copy.source_epoch();
   position.fetch_offset = copy.fetch_offset();
   position.log_start_offset = kNoOffset;
-  session_.want(copy.key(), {position, StoredTopicView(copy.mark().source_topic)});
+  session_.want(copy.key(), {position, StoredTopic(copy.mark().source_topic)});
 }
 
 void CopySession::exclude(CopiedPartition& copy) {
