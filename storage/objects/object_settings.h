@@ -39,6 +39,9 @@ struct ObjectSettings {
   std::size_t read_ahead_threads = 32;        // They start when they are needed.
   std::size_t index_cache_bytes = 64 << 20;   // Manifests and indexes, in memory.
   std::size_t returned_bytes_max = 128 << 20;  // Records that are read and not yet sent.  A tenant gets a quarter.
+
+  std::string disk_cache_path;  // fetch.chunk.cache.path.  Empty: there is no cache on disk.
+  std::uint64_t disk_cache_bytes = std::uint64_t{4} << 30;  // fetch.chunk.cache.size of DiskChunkCache
 };
 
 // Fails if a key or the size of chunks is invalid.  Does not contact the store, and starts no thread.

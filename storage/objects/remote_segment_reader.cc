@@ -158,7 +158,8 @@ StoreResult<FileSlice> RemoteSegmentReader::collect(const BatchHeader& first, st
     size += batch->bytes.size();
     window_.pass(batch->header);
   }
-  const auto plain = decrypt({start, size});
+  const auto plain =
+      is_encrypted && range_.skips_decryption ? StoreResult<ByteView>(ByteView(start, size)) : decrypt({start, size});
   if (!plain) return plain.error();
   return FileSlice{window_.buffer(), static_cast<std::uint64_t>(start - window_.buffer()->bytes().data()),
                    plain->size()};

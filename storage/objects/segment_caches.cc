@@ -59,6 +59,7 @@ SegmentCaches::SegmentCaches(ObjectStore& objects, const ObjectSettings& setting
       manifests_(settings.index_cache_bytes / 2),
       indexes_(settings.index_cache_bytes / 2),
       blocks_(settings.chunk_cache_bytes),
+      disk_(objects.is_local() ? "" : settings.disk_cache_path, settings.disk_cache_bytes),
       threads_(settings.read_ahead_threads) {}
 
 StoreResult<SegmentCaches::Stored> SegmentCaches::open(const SegmentAddress& address) {
@@ -90,7 +91,8 @@ BatchWindow::Read SegmentCaches::reader_of(const Stored& stored) {
   // The function holds its last block, in case the cache has no room for it.
   return [this, stored, held = FairCache::Value(), held_block = SIZE_MAX](
              std::size_t position, MutableByteView into) mutable -> StoreResult<> {
-    const auto on_miss = stored->manifest().is_transformed() ? FairCache::OnMiss::load : FairCache::OnMiss::skip;
+    const bool is_plain = !stored->manifest().is_transformed();
+    const auto on_miss = !is_plain || disk_.is_enabled() ? FairCache::OnMiss::load : FairCache::OnMiss::skip;
     while (!into.empty()) {
       const std::size_t block = position / stored->block_bytes();
       const std::size_t size = stored->size_of_block(block);
@@ -98,6 +100,8 @@ BatchWindow::Read SegmentCaches::reader_of(const Stored& stored) {
         const auto found =
             blocks_.get(key_of_block(*stored, block), stored->tenant(), TransferBuffers::capacity_for(size), on_miss,
                         [&] { return load_block(*stored, block); });
+        // A truncated object may still have the requested bytes.
+        if (!found && is_plain && is_lost_object(found.error())) return stored->read_stored(position, into);
         if (!found) return found.error();
         if (*found == nullptr) return stored->read_stored(position, into);
         held = *found;
@@ -165,6 +169,7 @@ void SegmentCaches::release(const StoredSegment& stored, std::size_t begin, std:
 
 void SegmentCaches::erase(const Uuid& segment) {
   for (FairCache* const cache : {&manifests_, &indexes_, &blocks_}) cache->erase(segment);
+  disk_.erase(segment);
 }
 
 StoreResult<FairCache::Loaded> SegmentCaches::load_manifest(const SegmentAddress& address) {
@@ -174,7 +179,7 @@ StoreResult<FairCache::Loaded> SegmentCaches::load_manifest(const SegmentAddress
 }
 
 StoreResult<FairCache::Loaded> SegmentCaches::load_block(const StoredSegment& stored, std::size_t block) {
-  const auto buffer = stored.read_block(block, buffers_);
+  const auto buffer = stored.read_block(block, buffers_, disk_);
   if (!buffer) return buffer.error();
   const ByteView bytes = (*buffer)->bytes();
   return FairCache::Loaded{FairCache::Value(*buffer, bytes.data()), bytes.size()};

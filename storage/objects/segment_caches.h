@@ -49,6 +49,7 @@ class SegmentCaches {
   FairCache manifests_;  // With the aborted transactions.  Each read needs these, so large indexes must not evict them.
   FairCache indexes_;
   FairCache blocks_;
+  DiskChunkCache disk_;
   ReadAheadThreads threads_;  // Last, because its jobs use the other members.
 };
 

@@ -44,6 +44,7 @@ struct RemoteRange {
   bool at_least_one_batch = false;
   std::shared_ptr<const LogCipher> cipher;  // Null unless the log is encrypted at rest.
   std::vector<RemoteSegment> following;     // The next segments of the log, for read-ahead.
+  bool skips_decryption = false;            // read() returns batches that are encrypted at rest as they are stored.
 };
 
 struct RemoteBatches {

@@ -195,10 +195,17 @@ TEST_F(SegmentObjects, StayEncryptedAtRest) {
   EXPECT_EQ(read(segment, range), plain.batches(0));
   EXPECT_EQ((*store->find(segment.address, range, 1005, {}))->offset, Offset{5});
   EXPECT_EQ(read(0), failure(Kind::no_key));
+  RemoteRange as_stored = segment.range(0);
+  as_stored.skips_decryption = true;
+  EXPECT_EQ(read(segment, as_stored), as_text(segment.log));
+  objects->ending_with(".log")[70] ^= std::byte{1};
+  EXPECT_EQ(read(segment, as_stored), failure(Kind::damaged));
+  objects->ending_with(".log") = segment.log;
   slot->exchange(nullptr);
   EXPECT_EQ(read(segment, range), failure(Kind::no_key));
   std::ranges::copy(plain.log, objects->ending_with(".log").begin());
   EXPECT_EQ(read(segment, range), failure(Kind::damaged));
+  EXPECT_EQ(read(segment, as_stored), failure(Kind::damaged));
 }
 
 TEST_F(SegmentObjects, LimitTheMemoryOfReturnedRecords) {
@@ -232,6 +239,25 @@ TEST_F(SegmentObjects, AreReadAheadInParallel) {
   }
   store.reset();
   EXPECT_EQ(objects->bytes_read, 10 * segment.log.size());
+}
+
+TEST_F(SegmentObjects, AreDownloadedOnceFor128PartitionsWithACacheOnDisk) {
+  for (const bool compresses : {true, false}) {
+    objects = std::make_shared<MemoryObjects>();
+    objects->is_remote = true;
+    open({.compresses = compresses, .chunk_cache_bytes = 1 << 20, .disk_cache_path = ::testing::TempDir()});
+    std::vector<SampleSegment> segments;
+    for (int i = 0; i < 128; ++i) {
+      segments.emplace_back(20, 1000, Offset{100 * i}).address.partition.partition = PartitionId{i};
+      ASSERT_TRUE(segments.back().upload_to(*store));
+    }
+    for (int batch = 0; batch < 20; ++batch)
+      for (const SampleSegment& one : segments)
+        ASSERT_EQ(read(one, one.range(one.address.segment.start_offset.value + 2 * batch, 1)), one.batches(batch, 1));
+    std::size_t stored_bytes = 0;
+    for (const auto& [name, bytes] : objects->objects) stored_bytes += name.ends_with(".log") ? bytes.size() : 0;
+    EXPECT_LE(objects->bytes_read, stored_bytes * 12 / 10);
+  }
 }
 
 TEST_F(SegmentObjects, AreNotReadRepeatedlyForAHundredReadersWithASmallCache) {

@@ -54,27 +54,38 @@ StoreResult<> StoredSegment::read_stored(std::uint64_t position, MutableByteView
   return objects_.read(stem_ + std::string(kLogObjectSuffix), position, into);
 }
 
-StoreResult<std::shared_ptr<MemoryFile>> StoredSegment::read_block(std::size_t block, TransferBuffers& buffers) const {
+StoreResult<> StoredSegment::read_through(DiskChunkCache& disk, std::uint64_t position, MutableByteView into) const {
+  if (disk.read({id_, position}, into)) return {};
+  auto done = read_stored(position, into);
+  if (done) disk.write({id_, position}, into);
+  return done;
+}
+
+StoreResult<std::shared_ptr<MemoryFile>> StoredSegment::read_block(std::size_t block, TransferBuffers& buffers,
+                                                                   DiskChunkCache& disk) const {
   auto buffer = buffers.take(size_of_block(block));
   const MutableByteView into = buffer->bytes().first(size_of_block(block));
   const std::size_t position = block * block_bytes();
-  const auto done = manifest_.is_transformed() ? read_chunks(position / manifest_.chunks.chunk_bytes, into, buffers)
-                                               : read_stored(position, into);
+  const auto done = manifest_.is_transformed()
+                        ? read_chunks(position / manifest_.chunks.chunk_bytes, into, buffers, disk)
+                        : read_through(disk, position, into);
   if (!done) return done.error();
   return buffer;
 }
 
-StoreResult<> StoredSegment::read_chunks(std::size_t first, MutableByteView into, TransferBuffers& buffers) const {
+StoreResult<> StoredSegment::read_chunks(std::size_t first, MutableByteView into, TransferBuffers& buffers,
+                                         DiskChunkCache& disk) const {
   const ChunkIndex& chunks = manifest_.chunks;
   const std::size_t end = first + (into.size() + chunks.chunk_bytes - 1) / chunks.chunk_bytes;
   const std::size_t size = chunks.stored_position(end) - chunks.stored_position(first);
   const auto scratch = buffers.take(std::max(size, into.size()));  // Buffers of equal size are reused more often.
   MutableByteView stored = scratch->bytes().first(size);
-  if (auto done = read_stored(chunks.stored_position(first), stored); !done) return done;
+  if (auto done = read_through(disk, chunks.stored_position(first), stored); !done) return done;
   for (std::size_t chunk = first; chunk < end; ++chunk) {
     const std::size_t stored_bytes = chunks.stored_position(chunk + 1) - chunks.stored_position(chunk);
     const std::size_t plain_bytes = std::min<std::size_t>(chunks.chunk_bytes, into.size());
     if (!restore_chunk(stored.first(stored_bytes), into.first(plain_bytes))) {
+      disk.erase(id_);
       return damaged_object(fmt::format("failed to decrypt or decompress chunk {}", chunk));
     }
     stored = stored.subspan(stored_bytes);

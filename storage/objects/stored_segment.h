@@ -5,12 +5,13 @@
 #include <string>
 
 #include "storage/objects/chunk_key.h"
+#include "storage/objects/disk_chunk_cache.h"
 #include "storage/objects/segment_manifest.h"
 #include "storage/objects/transfer_buffers.h"
 
 namespace muir::storage {
 
-// Reads the objects of one segment, without a cache.  A block is the unit of caching: a run of whole chunks, or any
+// Reads the objects of one segment.  A block is the unit of caching: a run of whole chunks, or any
 // range of a plain segment.  Immutable; any thread may use it.
 class StoredSegment {
  public:
@@ -31,14 +32,17 @@ class StoredSegment {
 
   // Reads bytes of the `.log` object as they are stored.
   StoreResult<> read_stored(std::uint64_t position, MutableByteView into) const;
-  StoreResult<std::shared_ptr<MemoryFile>> read_block(std::size_t block, TransferBuffers& buffers) const;
+  StoreResult<std::shared_ptr<MemoryFile>> read_block(std::size_t block, TransferBuffers& buffers,
+                                                      DiskChunkCache& disk) const;
   StoreResult<OwnedBytes> read_index(IndexPart part) const;
 
  private:
   static constexpr std::size_t kChunksPerBlockMax = 4096;
 
   explicit StoredSegment(ObjectStore& objects) : objects_(objects) {}
-  StoreResult<> read_chunks(std::size_t first, MutableByteView into, TransferBuffers& buffers) const;
+  StoreResult<> read_chunks(std::size_t first, MutableByteView into, TransferBuffers& buffers,
+                            DiskChunkCache& disk) const;
+  StoreResult<> read_through(DiskChunkCache& disk, std::uint64_t position, MutableByteView into) const;
   bool restore_chunk(MutableByteView stored, MutableByteView plain) const;
 
   ObjectStore& objects_;
