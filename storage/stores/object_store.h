@@ -31,6 +31,7 @@ struct ObjectInfo {
   std::string name;
   std::uint64_t size_bytes = 0;
   std::int64_t modified_ms = 0;
+  bool is_archived = false;  // Its storage class or tier cannot be read at once.
 };
 
 // A bucket, a container or a directory.  Any thread but a shard may call it.  Each call blocks, retries a few times,
@@ -52,6 +53,8 @@ class ObjectStore {
   virtual StoreResult<> remove(const std::string& name) = 0;
   // Visits each object whose name begins with `prefix`, in no particular order.
   virtual StoreResult<> list(const std::string& prefix, const std::function<void(const ObjectInfo&)>& visit) = 0;
+  // Returns whether the bucket keeps the bytes of deleted objects.  Only S3 and Google Cloud Storage are asked.
+  virtual StoreResult<bool> is_versioned() { return false; }
 
   // Makes running and later calls fail soon.  Does not block.
   virtual void cancel() = 0;

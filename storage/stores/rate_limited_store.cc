@@ -31,6 +31,7 @@ class RateLimitedStore final : public ObjectStore {
   StoreResult<> list(const std::string& prefix, const std::function<void(const ObjectInfo&)>& visit) override {
     return store_->list(prefix, visit);
   }
+  StoreResult<bool> is_versioned() override { return store_->is_versioned(); }
   void cancel() override {
     cancellation_.request_stop();
     store_->cancel();

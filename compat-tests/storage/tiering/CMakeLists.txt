@@ -10,5 +10,5 @@ muir_compat_test(tiering/both-ways 600 ${Python3_EXECUTABLE} ${HERE}/both_ways_t
 muir_compat_test(tiering/commands 600 ${Python3_EXECUTABLE} ${HERE}/commands_test.py)
 muir_compat_test(tiering/restore 600 ${Python3_EXECUTABLE} ${HERE}/restore_test.py Clusters OneNode)
 muir_compat_test(tiering/settings 600 ${Python3_EXECUTABLE} ${HERE}/settings_test.py)
-muir_compat_test(tiering/stores 600 ${Python3_EXECUTABLE} ${HERE}/stores_test.py S3)
+muir_compat_test(tiering/stores 600 ${Python3_EXECUTABLE} ${HERE}/stores_test.py S3 DiskCache)
 muir_compat_test(tiering/credentials 600 ${Python3_EXECUTABLE} ${HERE}/credentials_test.py)

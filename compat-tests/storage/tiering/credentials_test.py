@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""Each source of credentials for S3 and Azure, against mocks on the loopback interface."""
+"""Each source of credentials for S3, Google and Azure, against mocks on the loopback interface."""
 
+import base64
 import json
 import time
 import unittest
@@ -9,7 +10,9 @@ import urllib.parse
 from harness.polling import eventually
 from harness.s3_mock import ACCESS_KEY, BUCKET, REGION, SECRET_KEY, MockRequest, MockResponse, MockServer, S3Mock
 from harness.s3_mock import document, elements, failure, iso_time
-from storage.tiering.store_case import STORAGE, StoreCase, without_keys
+from harness.test_cache import step
+from harness.tiering import AIVEN, encryption
+from storage.tiering.store_case import ODD_PREFIX, STORAGE, StoreCase, without_keys
 
 ROLE = "arn:aws:iam::1:role/kafka"
 ROLES_PATH = "/latest/meta-data/iam/security-credentials/"
@@ -79,6 +82,13 @@ class Aws(StoreCase):
         for profile, cause in (("loop", "cycle"), ("tool", "not supported"), ("none", "none does not exist")):
             self.refuses(cause, self.store, variables | {"AWS_PROFILE": profile})
 
+    def test_an_unreadable_file_is_not_skipped(self) -> None:
+        (self.folder / "link").symlink_to("missing")
+        self.file("malformed", "[default]\na-secret")
+        for name, cause in (("link", "No such file"), ("malformed", "line 2"), ("", "directory")):
+            self.refuses(f"cannot read.*{cause}", self.store, {"AWS_SHARED_CREDENTIALS_FILE": f"~/{name}"})
+        self.refuses(f"{self.s3.url}.*cannot read", self.store | {f"{STORAGE}aws.credentials.file": str(self.folder / "missing")})
+
     def test_container(self) -> None:
         full = {"AWS_CONTAINER_CREDENTIALS_FULL_URI": f"{self.service.url}/path-secret"}
         self.refuses("failed to get credentials.*401", self.store, full)
@@ -107,13 +117,67 @@ class Aws(StoreCase):
         self.refuses("400 InvalidIdentityToken", self.store, self.web_identity)
 
     def test_the_credentials_file_is_read_again(self) -> None:
-        file = self.file("keys", f"aws.access.key.id={ACCESS_KEY}\naws.secret.access.key={SECRET_KEY}")
+        file = self.file("keys", f"\ufeffaws.access.key.id={ACCESS_KEY}\r\n# comment\r\naws.secret.access.key=\\\r\n  {SECRET_KEY}")
         self.starts(self.store | {f"{STORAGE}aws.credentials.file": file})
         topic = self.topic().create()
         topic.fill_store(2)
         self.s3.credentials = {"new": ("new-secret", "token-secret")}
         self.file("keys", f"{STORAGE}aws.access.key.id=new\n{STORAGE}aws.secret.access.key=new-secret\naws.session.token=token-secret")
         topic.verify(0, topic.fill_store(1))
+
+
+class Google(StoreCase):
+    def setUp(self) -> None:
+        super().setUp()
+        self.gcs = self.enterContext(S3Mock())
+        self.gcs.intercept = lambda one: self.gcs.execute(one) if one.headers.get("authorization") == "Bearer token-secret" else None
+        self.responses = {"/sts": {"access_token": "federated-secret", "expires_in": "3600"},
+                          "/a@b:generateAccessToken": {"accessToken": "token-secret", "expireTime": iso_time(time.time() + 3600)}}
+        self.service = self.enterContext(MockServer(self.respond))
+        self.store = {"muir.tiered.url": f"gs://{BUCKET}?region={REGION}&endpoint={self.gcs.url}"}
+
+    def respond(self, request: MockRequest) -> MockResponse:
+        return MockResponse(200, json.dumps(self.responses.get(request.path, {"access_token": "token-secret", "expires_in": 99})).encode())
+
+    def test_a_service_account_with_the_keys_of_the_plug_in(self) -> None:
+        encryption(self.folder)
+        key = json.dumps({"type": "service_account", "client_email": "a@b", "token_uri": self.service.url,
+                          "private_key": (self.folder / "private.pem").read_text()})
+        self.starts({"remote.log.storage.system.enable": "true", "remote.log.storage.manager.class.name": f"{AIVEN}RemoteStorageManager",
+                     "rsm.config.key.prefix": ODD_PREFIX, f"{STORAGE}backend.class": f"{AIVEN}storage.gcs.GcsStorage",
+                     f"{STORAGE}gcs.bucket.name": BUCKET, f"{STORAGE}gcs.endpoint.url": self.gcs.url,
+                     f"{STORAGE}gcs.resumable.upload.chunk.size": "262144", f"{STORAGE}gcs.credentials.path": self.file("key", key)})
+        self.round_trip(self.gcs.keys)
+        header, claims, signature = form_of(self.service.requests[0])["assertion"].split(".")
+        self.assertEqual(json.loads(base64.urlsafe_b64decode(claims + "=="))["iss"], "a@b")
+        (self.folder / "signature").write_bytes(base64.urlsafe_b64decode(signature + "=="))
+        step("openssl", "dgst", "-sha256", "-verify", "public.pem", "-signature", "signature", self.file("jwt", f"{header}.{claims}"),
+             cwd=self.folder)
+
+    def test_hmac_keys_come_before_the_metadata_server(self) -> None:
+        variables = {"GCE_METADATA_HOST": self.service.url.removeprefix("http://")}
+        self.starts(self.store, variables | KEYS)
+        self.starts(self.gcs.settings() | self.store, variables)
+        self.starts(self.store | {f"{STORAGE}gcs.credentials.json": '{"access_token":"token-secret"}'}, variables)
+        self.assertEqual(self.service.requests, [])
+        self.starts(self.store, variables)
+        self.assertEqual(self.service.requests[0].headers["metadata-flavor"], "Google")
+
+    def test_a_federated_identity_impersonates_a_service_account(self) -> None:
+        key = {"type": "external_account", "token_url": f"{self.service.url}/sts",
+               "credential_source": {"file": self.file("jwt", "jwt-secret")},
+               "service_account_impersonation_url": f"{self.service.url}/a@b:generateAccessToken"}
+        self.file("application_default_credentials.json", json.dumps(key))
+        self.starts(self.store, {"CLOUDSDK_CONFIG": str(self.folder)})
+        self.assertEqual(form_of(self.service.requests[0])["subject_token"], "jwt-secret")
+        self.assertEqual(self.service.requests[1].headers["authorization"], "Bearer federated-secret")
+
+    def test_an_invalid_key_file_fails_the_requests(self) -> None:
+        for text, cause in (("a-secret", "must be JSON"), (" " * 70_000, "too large"), ('{"type":"external_account"}', "only a file"),
+                            ('{"type":"service_account"}', "token_uri")):
+            self.refuses(f"{self.gcs.url}.*{cause}", self.store, {"GOOGLE_APPLICATION_CREDENTIALS": self.file("key", text)})
+        self.refuses("403", self.store | {f"{STORAGE}gcs.credentials.default": "false"})
+        self.assertNotIn("authorization", self.gcs.requests[0].headers)
 
 
 class Azure(StoreCase):

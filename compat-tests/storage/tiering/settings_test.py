@@ -97,6 +97,7 @@ class Settings(StoreCase):
     def test_wrong_settings_stop_the_start(self) -> None:
         mock = self.enterContext(S3Mock())
         s3, files, azure = mock.settings(), tiering.file_store(self.root), {URL: f"azure://c?account=a&endpoint={mock.url}"}
+        google = {URL: f"gs://b?endpoint={mock.url}"}
         for cause, settings in {
             "needs muir.tiered.url": {"remote.log.storage.system.enable": "true"},
             "use s3://BUCKET": {URL: "bucket"},
@@ -107,7 +108,13 @@ class Settings(StoreCase):
             "none does not exist": {URL: f"file:{self.root}/none"},
             "a.Store is not supported": files | {"remote.log.storage.manager.class.name": "a.Store"},
             "a.Metadata is not supported": files | {"remote.log.metadata.manager.class.name": "a.Metadata"},
-            "HMAC keys": files | {f"{STORAGE}backend.class": f"{AIVEN}storage.gcs.GcsStorage"},
+            "gcs.bucket.name must be": files | {f"{STORAGE}backend.class": f"{AIVEN}storage.gcs.GcsStorage"},
+            "credentials.json is invalid": google | {f"{STORAGE}gcs.credentials.json": "a-secret"},
+            "but only one": google | {f"{STORAGE}gcs.credentials.default": "true", f"{STORAGE}gcs.credentials.path": "a"},
+            "without HMAC keys": s3 | {f"{STORAGE}gcs.credentials.default": "true"},
+            "must be aws:kms": s3 | {f"{STORAGE}s3.sse.algorithm": "AES256", f"{STORAGE}s3.sse.kms.key.id": "a"},
+            "has no FIPS endpoint": {URL: f"s3://b?region=fips-cn-north-1&endpoint={mock.url}"},
+            "is no FIPS endpoint": {URL: f"s3://b?region=us-east-1-fips&endpoint={mock.url}/s3.amazonaws.com"},
             "iceberg": files | {"rsm.config.segment.format": "iceberg"},
             "Did you mean rsm.config.encryption.enabled": files | {"rsm.config.encryption.enable": "true"},
             "encryption.key.pair.id": files | {"rsm.config.encryption.enabled": "true"},

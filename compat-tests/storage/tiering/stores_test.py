@@ -1,14 +1,18 @@
 #!/usr/bin/env python3
 """The client of S3 against a mock.  The class Stalls waits for the real time limits."""
 
+import contextlib
+import os
+import pathlib
 import ssl
 import threading
+import time
 import unittest
 
 from harness.paths import ROOT
 from harness.polling import eventually
-from harness.s3_mock import BUCKET, REGION, MockRequest, MockResponse, MockServer, S3Mock, failure
-from harness.tiering import EARLIEST_LOCAL, SEGMENT_RECORDS
+from harness.s3_mock import BUCKET, REGION, MockRequest, MockResponse, MockServer, S3Mock, document, elements, failure
+from harness.tiering import AIVEN, EARLIEST_LOCAL, SEGMENT_RECORDS, encryption, value_at
 from storage.tiering.store_case import ODD_PREFIX, SMALL_PARTS, STORAGE, StoreCase, without_keys
 
 CERTIFICATES = ROOT / "auth" / "tls" / "testdata"
@@ -38,7 +42,7 @@ class S3(StoreCase):
                          {("PUT", "STANDARD_IA"), ("POST", "STANDARD_IA")})
 
     def test_a_damaged_part_and_an_error_with_status_200_lose_nothing_and_leave_no_parts(self) -> None:
-        faults = {"PUT": 1, "POST": 3, "DELETE": 3}
+        faults = {"PUT": 1, "POST": 4, "DELETE": 2}
 
         def intercept(request: MockRequest) -> MockResponse | None:
             if "uploadId" not in request.query or not faults[request.method]:
@@ -48,10 +52,30 @@ class S3(StoreCase):
             return {"POST": failure(200, "InternalError"), "DELETE": failure(500, "InternalError")}.get(request.method)
 
         self.s3.intercept = intercept
-        self.starts(self.s3.settings() | SMALL_PARTS)
+        self.starts(self.s3.settings() | SMALL_PARTS, {"AWS_MAX_ATTEMPTS": "2"})
         self.read_large_segment(*self.write_large_segment())
         eventually("no unfinished upload", lambda: not self.s3.uploads)
         self.assertFalse(any(faults.values()), faults)
+
+    def test_only_the_failed_part_is_sent_again_and_the_kms_key_is_named(self) -> None:
+        faults = [*[failure(500, "InternalError")] * 2, failure(503, "SlowDown"), failure(400, "ExpiredToken")]
+        self.s3.intercept = lambda request: faults.pop() if faults and request.query.get("partNumber") == "2" else None
+        self.starts(self.s3.settings() | SMALL_PARTS | {f"{STORAGE}s3.sse.kms.key.id": "alias/a"})
+        self.read_large_segment(*self.write_large_segment())
+        self.assertEqual("".join(one.query.get("partNumber", "") for one in self.s3.requests), "122222")
+        for one in self.s3.requests:
+            creates = one.method in ("PUT", "POST") and "uploadId" not in one.query
+            self.assertEqual([text for name, text in one.headers.items() if "encryption" in name], ["aws:kms", "alias/a"] * creates)
+
+    def test_a_retry_after_beyond_the_time_limit_ends_the_call(self) -> None:
+        faults = [failure(503, "SlowDown")._replace(headers={"Retry-After": "100"})]
+        self.s3.intercept = lambda _: faults.pop() if faults else None
+        self.starts(self.s3.settings(), line="503 SlowDown")
+
+    def test_an_error_has_the_message_but_no_echoed_secret(self) -> None:
+        self.s3.intercept = lambda one: document("Error", elements(Code="No", Message=f"kms:Decrypt\n{one.headers}", RequestId="R1"), 403)
+        self.refuses(r"403 No: kms:Decrypt (?!.*Signature=).*'x-amz-security-token': \*\*\*.*\(request id R1\)",
+                     self.s3.settings() | {f"{STORAGE}aws.session.token": "session-secret"})
 
     def test_a_rejection_stops_the_start_with_its_cause(self) -> None:
         self.refuses("write.*403 SignatureDoesNotMatch", self.replaced("store-secret", "wrong-secret"))
@@ -91,7 +115,37 @@ class S3(StoreCase):
         self.assertEqual(self.s3.requests, [])
 
 
+class DiskCache(StoreCase):
+    def file_in(self, folder: pathlib.Path) -> pathlib.Path:
+        for link in pathlib.Path(f"/proc/{self.node.process.pid}/fd").iterdir():
+            with contextlib.suppress(FileNotFoundError):
+                if link.readlink().parent == folder:
+                    return link
+        self.fail("the cache has no file")
+
+    def test_chunks_stay_encrypted_and_other_files_are_kept(self) -> None:
+        s3, folder = self.enterContext(S3Mock()), self.folder / "cache"
+        cache = {"class": f"{AIVEN}fetch.cache.DiskChunkCache", "path": str(folder), "size": "1000000", "prefetch.max.size": "0"}
+        self.starts(s3.settings() | encryption(self.folder) | {f"rsm.config.fetch.chunk.cache.{key}": text for key, text in cache.items()})
+        topic = self.topic().create()
+        topic.verify(0, topic.fill_store(2))  # The directory is missing.
+        folder.mkdir()
+        (folder / "other").touch()
+        topic.verify(0, topic.fill_store(1))
+        self.assertIn(self.file_in(folder).read_bytes(), s3.objects.values())
+        self.assertNotIn(value_at(SEGMENT_RECORDS), self.file_in(folder).read_bytes())
+        self.node.stop()
+        self.assertEqual(os.listdir(folder), ["other"])
+
+
 class Stalls(StoreCase):
+    def test_a_silent_completion_is_awaited(self) -> None:
+        s3 = self.enterContext(S3Mock())
+        s3.intercept = lambda request: time.sleep(35) if request.method == "POST" and "uploadId" in request.query else None
+        self.starts(s3.settings() | SMALL_PARTS)
+        self.read_large_segment(*self.write_large_segment())
+        self.assertEqual([one.method for one in s3.requests if "uploadId" in one.query], ["PUT", "PUT", "POST"])
+
     def test_a_request_without_progress_is_repeated(self) -> None:
         s3, ended = self.enterContext(S3Mock()), threading.Event()
         self.addCleanup(ended.set)

@@ -11,6 +11,7 @@ struct S3Options {
 
   storage::CloudSettings cloud;
   storage::S3Settings s3;
+  std::string credentials_problem;
 };
 
 }  // namespace muir::server

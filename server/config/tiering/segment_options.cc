@@ -44,9 +44,9 @@ ConfigResult<> read_caches(const StoreOptions& options, const BrokerConfig& conf
   settings.index_cache_bytes = std::min({settings.index_cache_bytes, memory / 16,
                                          std::stoul(*config.value("remote.log.index.file.cache.total.size.bytes"))});
   const KeyValues& values = options.values;
-  // A size that is meant for a disk would not fit into memory.
-  if (const auto size = values.int64("fetch.chunk.cache.size"); size >= 0 && !is_on_disk)
-    settings.chunk_cache_bytes = size;
+  if (is_on_disk) settings.disk_cache_path = options.text("fetch.chunk.cache.path");
+  if (const auto size = values.int64("fetch.chunk.cache.size"); size >= 0)
+    (is_on_disk ? settings.disk_cache_bytes : settings.chunk_cache_bytes) = size;
   if (const auto size = values.int64("fetch.indexes.cache.size"); size >= 0) settings.index_cache_bytes = size;
   if (const auto count = values.int32("fetch.chunk.cache.thread.pool.size"); count > 0)
     settings.read_ahead_threads = count;

@@ -6,6 +6,7 @@
 
 #include "server/config/config_text.h"
 #include "server/config/tiered_keys.h"
+#include "server/config/tiered_url.h"
 #include "wire/base/closest_name.h"
 
 namespace muir::server {
@@ -14,13 +15,10 @@ namespace {
 ConfigResult<> check_backend(const StoreOptions& options) {
   constexpr const char* kKey = "storage.backend.class";
   const std::string name = options.text(kKey);
-  if (name == kAivenFileBackend || name == kAivenS3Backend || name == kAivenAzureBackend) return {};
-  if (name.ends_with(".GcsStorage"))
-    return options.error(
-        kKey,
-        "names GcsStorage, which is not built in. Use the same bucket with HMAC keys and muir.tiered.url=gs://BUCKET");
-  return options.error(kKey,
-                       fmt::format("must be {}, {} or {}", kAivenS3Backend, kAivenAzureBackend, kAivenFileBackend));
+  if (name == kAivenFileBackend || name == kAivenS3Backend || name == kAivenAzureBackend || name == kAivenGcsBackend)
+    return {};
+  return options.error(kKey, fmt::format("must be {}, {}, {} or {}", kAivenS3Backend, kAivenGcsBackend,
+                                         kAivenAzureBackend, kAivenFileBackend));
 }
 
 ConfigResult<> check_option_name(const StoreOptions& options, const std::string& name) {
@@ -47,6 +45,7 @@ ConfigResult<StoreOptions> StoreOptions::read(const BrokerConfig& config) {
   for (const auto& [name, value] : config.given())
     if (name.starts_with(options.prefix) && name != "remote.log.storage.manager.impl.prefix")
       options.given.emplace(name.substr(options.prefix.size()), trim(value));
+  options.has_google_url = trim(setting_or(config.given(), kTieredUrlKey)).starts_with("gs:");
   if (auto backend = check_backend(options); !backend) return backend.error();
   auto values = KeyValues::parse(storage_manager_keys(), options.given);
   if (!values) return invalid_config(fmt::format("In the keys under {} {}", options.prefix, values.error().message));

@@ -8,6 +8,8 @@
 
 namespace muir::server {
 
+inline constexpr const char* kAivenGcsBackend = "io.aiven.kafka.tieredstorage.storage.gcs.GcsStorage";
+
 // The options of Aiven's plug-in.  Keys are named without their prefix.
 struct StoreOptions {
   // Fails for an invalid value, and for a key that is unknown or not supported.
@@ -21,6 +23,7 @@ struct StoreOptions {
   std::string prefix;
   ConfigMap given;
   KeyValues values;
+  bool has_google_url = false;  // muir.tiered.url begins with gs://.
 };
 
 }  // namespace muir::server

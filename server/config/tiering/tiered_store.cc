@@ -4,11 +4,13 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include "server/config/key_table.h"
 #include "server/config/tiered_keys.h"
 #include "server/config/tiered_retention.h"
 #include "server/config/tiering/azure_options.h"
+#include "server/config/tiering/google_options.h"
 #include "server/config/tiering/s3_options.h"
 #include "server/config/tiering/segment_options.h"
 #include "server/config/topic_values.h"
@@ -64,14 +66,22 @@ ConfigResult<TieredStore> described(storage::StoreResult<std::shared_ptr<storage
                      fmt::format("{}://{}/{}", scheme, options.text(place_key), prefix)};
 }
 
+std::string problem_of_cache(const std::string& directory) {
+  if (directory.empty() || ::access((directory + "/.").c_str(), W_OK) == 0) return "";
+  return fmt::format("cannot write to {}: {}", directory, last_system_error().message());
+}
+
 // Leaves `segments` null.
 ConfigResult<TieredStore> open_backend(const StoreOptions& options, std::chrono::milliseconds call_timeout_max) {
   const std::string backend = options.text("storage.backend.class");
-  if (backend == kAivenS3Backend) {
-    auto s3 = S3Options::read(options);
+  if (const bool is_gcs = backend == kAivenGcsBackend; is_gcs || backend == kAivenS3Backend) {
+    auto s3 = is_gcs ? read_gcs_options(options) : S3Options::read(options);
     if (!s3) return s3.error();
     s3->cloud.call_timeout = std::min(s3->cloud.call_timeout, call_timeout_max);
-    return described(storage::open_s3_store(s3->cloud, s3->s3), options, "s3", "storage.s3.bucket.name");
+    auto store = described(storage::open_s3_store(s3->cloud, s3->s3), options, is_gcs ? "gs" : "s3",
+                           is_gcs ? "storage.gcs.bucket.name" : "storage.s3.bucket.name");
+    if (store) store->credentials_problem = s3->credentials_problem;
+    return store;
   }
   if (backend == kAivenAzureBackend) {
     auto azure = AzureOptions::read(options);
@@ -104,6 +114,7 @@ ConfigResult<TieredStore> open_tiered_store(const BrokerConfig& config, std::chr
   auto segments = storage::open_segment_store(store->objects, *settings);
   if (!segments) return invalid_config("Failed to open the tiered store: " + segments.error().message);
   store->segments = std::move(*segments);
+  store->cache_problem = problem_of_cache(settings->disk_cache_path);
   return store;
 }
 

@@ -15,6 +15,9 @@ struct TieredStore {
   std::shared_ptr<storage::SegmentStore> segments;
   std::string key_prefix;
   std::string description;  // For log lines, such as s3://bucket/prefix.  Has no secret.
+  // The causes why a file with credentials, or the directory of the chunk cache, was unusable at the opening, or empty.
+  std::string credentials_problem;
+  std::string cache_problem;
 };
 
 // Returns the value of remote.log.storage.system.enable, which muir.tiered.url sets too.

@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "storage/stores/cloud/aws_profiles.h"
+#include "storage/stores/cloud/aws_region.h"
 #include "storage/stores/cloud/cloud_documents.h"
 #include "storage/stores/cloud/signatures.h"
 
@@ -20,7 +21,8 @@ bool variable_is(const char* name, const char* value) { return ::strcasecmp(clou
 std::string profile_name() { return cloud_variable("AWS_PROFILE", "default"); }
 
 bool names_credentials(const CloudFields& profile) {
-  for (const char* const key : {"aws_access_key_id", "role_arn", "credential_process", "sso_session", "sso_start_url"})
+  for (const char* const key :
+       {"aws_access_key_id", "aws_secret_access_key", "role_arn", "credential_process", "sso_session", "sso_start_url"})
     if (profile.contains(key)) return true;
   return false;
 }
@@ -119,15 +121,15 @@ class AwsLookup {
   }
 
   CredentialResult assume(CloudFields role, const CloudCredentials* caller) {
-    const auto url =
-        url_in_variable("AWS_ENDPOINT_URL_STS", cloud_variable("AWS_ENDPOINT_URL", aws_endpoint("sts", region_)));
+    const AwsRegion region = AwsRegion::named(region_);
+    const auto url = url_in_variable("AWS_ENDPOINT_URL_STS", cloud_variable("AWS_ENDPOINT_URL", region.sts_endpoint()));
     if (!url) return url.error();
     role.emplace("Action", caller == nullptr ? "AssumeRoleWithWebIdentity" : "AssumeRole");
     role.emplace("Version", "2011-06-15");
     role.emplace("RoleSessionName", cloud_variable("AWS_ROLE_SESSION_NAME", "muir"));
     const std::string form = query_of(role);
     CloudRequest request = form_request(*url, form);
-    if (caller != nullptr) SigV4Signer{*caller, region_, "sts", system_clock().wall_ms()}.sign(request);
+    if (caller != nullptr) SigV4Signer{*caller, region.name, "sts", system_clock().wall_ms()}.sign(request);
     return ask_for_credentials(transport_, request, parse_sts_credentials);
   }
 
@@ -208,14 +210,14 @@ CredentialSource aws_credential_source(const AwsIdentity& identity, const std::s
 }
 
 std::string default_aws_region() {
-  auto profiles = read_aws_profiles();
-  const std::string of_profile = profiles ? field_of((*profiles)[profile_name()], "region") : "";
-  return cloud_variable("AWS_REGION",
-                        cloud_variable("AWS_DEFAULT_REGION", of_profile.empty() ? "us-east-1" : of_profile));
+  const std::string region = aws_setting("AWS_DEFAULT_REGION", "region");
+  return cloud_variable("AWS_REGION", region.empty() ? "us-east-1" : region);
 }
 
-std::string aws_endpoint(const std::string& service, const std::string& region) {
-  return fmt::format("https://{}.{}.amazonaws.com{}", service, region, region.starts_with("cn-") ? ".cn" : "");
+bool has_aws_keys() {
+  auto profiles = read_aws_profiles();
+  return !profiles || names_credentials((*profiles)[profile_name()]) || has_variable("AWS_PROFILE") ||
+         has_variable("AWS_ACCESS_KEY_ID") || has_variable(kFullUri) || has_variable(kRelativeUri);
 }
 
 bool is_safe_container_url(const CloudUrl& url) {

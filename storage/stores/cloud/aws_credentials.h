@@ -30,8 +30,8 @@ CredentialSource aws_credential_source(const AwsIdentity& identity, const std::s
 // Returns the region of the environment or the profile, or else us-east-1.
 std::string default_aws_region();
 
-// Returns the public endpoint of a service such as s3.
-std::string aws_endpoint(const std::string& service, const std::string& region);
+// Returns whether the environment, the shared files or a container's service are set up to supply keys.
+bool has_aws_keys();
 
 // Returns whether a container's token may be sent to this URL: by TLS, or to the agent of ECS or EKS on this host.
 bool is_safe_container_url(const CloudUrl& url);

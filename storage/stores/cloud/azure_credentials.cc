@@ -1,15 +1,9 @@
 #include "storage/stores/cloud/azure_credentials.h"
 
-#include "storage/stores/cloud/cloud_documents.h"
-
 namespace muir::storage {
 namespace {
 
 constexpr const char* kStorageResource = "https://storage.azure.com/";
-
-std::optional<CloudCredentials> parse_token_now(std::string_view json) {
-  return parse_azure_token(json, system_clock().wall_ms());
-}
 
 // `fields` prove the identity of the application.
 CredentialResult token_of_application(CloudTransport& transport, CloudFields fields) {
@@ -22,8 +16,7 @@ CredentialResult token_of_application(CloudTransport& transport, CloudFields fie
   fields["grant_type"] = "client_credentials";
   fields["scope"] = std::string(kStorageResource) + ".default";
   const std::string form = query_of(fields);
-  return ask_for_credentials(
-      transport, form_request(authority->below(uri_escaped(tenant) + "/oauth2/v2.0/token"), form), parse_token_now);
+  return ask_for_token(transport, form_request(authority->below(uri_escaped(tenant) + "/oauth2/v2.0/token"), form));
 }
 
 CredentialResult token_of_managed_identity(CloudTransport& transport) {
@@ -40,7 +33,7 @@ CredentialResult token_of_managed_identity(CloudTransport& transport) {
     request.headers["x-identity-header"] = cloud_variable("IDENTITY_HEADER");
   else
     request.headers["metadata"] = "true";
-  auto token = ask_for_credentials(transport, request, parse_token_now);
+  auto token = ask_for_token(transport, request);
   if (token || is_container) return token;
   return store_rejection("found no credentials in the settings, the environment or the instance's service: " +
                          token.error().message);

@@ -32,8 +32,9 @@ class AzureStore final : public CloudStore {
     std::string document = R"(<?xml version="1.0" encoding="utf-8"?><BlockList>)";
     while (true) {
       const std::string id = wire::to_base64(muir::as_bytes(Uuid::random().to_string()));
-      if (auto sent = execute(request_for("PUT", name, {{"blockid", id}, {"comp", "block"}}, parts.part())); !sent)
-        return sent;
+      CloudRequest block = request_for("PUT", name, {{"blockid", id}, {"comp", "block"}}, parts.part());
+      block.continues_upload = true;
+      if (auto sent = execute(block); !sent) return sent;
       document += fmt::format("<Latest>{}</Latest>", id);
       if (parts.is_last()) break;
       if (auto next = parts.advance(); !next) return next;
@@ -41,6 +42,7 @@ class AzureStore final : public CloudStore {
     document += "</BlockList>";
     CloudRequest request = request_for("PUT", name, {{"comp", "blocklist"}}, muir::as_bytes(document));
     request.headers["content-type"] = "application/xml";
+    request.continues_upload = request.allows_silence = true;
     return execute(request);
   }
 

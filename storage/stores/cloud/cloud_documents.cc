@@ -14,6 +14,9 @@ namespace muir::storage {
 namespace {
 
 constexpr const char* kIsoTimeFormat = "%Y-%m-%dT%H:%M:%S";
+constexpr const char* kHttpTimeFormat = "%a, %d %b %Y %H:%M:%S";
+constexpr std::size_t kJsonNameBytesMax = 80;
+constexpr std::size_t kRequestIdBytesMax = 200;
 constexpr std::size_t kErrorCodeBytesMax = 64;
 constexpr std::ptrdiff_t kXmlTagsMax = 200'000;  // Limits the memory of a document.  A page has 1000 objects.
 
@@ -26,17 +29,14 @@ pugi::xml_document parse_xml(std::string_view xml) {
   return document;
 }
 
-// Returns the strings and integers among the members of a JSON object.
-CloudFields parse_json_fields(std::string_view json) {
-  boost::system::error_code error;
-  const boost::json::value document = boost::json::parse(json, error);
-  CloudFields fields;
-  if (!document.is_object()) return fields;
-  for (const auto& member : document.get_object()) {
-    if (const auto* text = member.value().if_string()) fields[member.key()].assign(text->data(), text->size());
-    if (const auto* number = member.value().if_int64()) fields[member.key()] = std::to_string(*number);
+void add_json_fields(const boost::json::object& object, const std::string& prefix, CloudFields& fields) {
+  for (const auto& member : object) {
+    const std::string name = prefix + std::string(member.key());
+    if (name.size() > kJsonNameBytesMax) continue;
+    if (const auto* text = member.value().if_string()) fields[name].assign(text->data(), text->size());
+    if (const auto* number = member.value().if_int64()) fields[name] = std::to_string(*number);
+    if (const auto* inner = member.value().if_object()) add_json_fields(*inner, name + ".", fields);
   }
-  return fields;
 }
 
 // All services state times in UTC.
@@ -66,13 +66,32 @@ std::optional<CloudCredentials> aws_credentials_of(const CloudFields& fields, co
 
 bool is_short_word(std::string_view text) { return text.size() <= kErrorCodeBytesMax && is_word_with(text, "._-"); }
 
-std::string error_code_of(const HttpCallResponse& response) {
-  for (const std::string& code :
-       {field_of(response.headers, "x-ms-error-code"), xml_text_at(response.body, "Error/Code").value_or(""),
-        xml_text_at(response.body, "ErrorResponse/Error/Code").value_or(""),
-        field_of(parse_json_fields(response.body), "error")})
-    if (is_short_word(code)) return code;
+// Returns the first of these headers, XML elements or JSON members that the response has.
+std::string first_field_of(const HttpCallResponse& response, std::initializer_list<const char*> names) {
+  const pugi::xml_document xml = parse_xml(response.body);
+  const CloudFields json = parse_json_fields(response.body);
+  for (const char* const name : names)
+    for (const std::string& text : {field_of(response.headers, name), field_of(json, name),
+                                    std::string(xml.first_element_by_path(name).child_value())})
+      if (!text.empty()) return text;
   return "";
+}
+
+std::string error_code_of(const HttpCallResponse& response) {
+  const std::string code =
+      first_field_of(response, {"x-ms-error-code", "Error/Code", "ErrorResponse/Error/Code", "error", "error.status"});
+  return is_short_word(code) ? code : "";
+}
+
+std::string explanation_of(const HttpCallResponse& response, const Redaction& redaction) {
+  const std::string reason =
+      redaction.clean(first_field_of(response, {"Error/Details", "Error/Message", "ErrorResponse/Error/Message",
+                                                "error_description", "error.message", "message"}));
+  const std::string id =
+      redaction.clean(first_field_of(response, {"x-amz-request-id", "x-amzn-requestid", "x-ms-request-id",
+                                                "x-guploader-uploadid", "Error/RequestId", "ErrorResponse/RequestId"}));
+  return (reason.empty() ? "" : ": " + reason) +
+         (id.empty() ? "" : " (request id " + id.substr(0, kRequestIdBytesMax) + ")");
 }
 
 StoreError::Kind kind_of_response(int status, std::string_view code) {
@@ -80,11 +99,14 @@ StoreError::Kind kind_of_response(int status, std::string_view code) {
   constexpr std::string_view kTransient[] = {"BadDigest",
                                              "IDPCommunicationError",
                                              "IncompleteBody",
+                                             "KMS.ThrottlingException",
                                              "Md5Mismatch",
                                              "NoSuchUpload",
                                              "OperationAborted",
                                              "RequestTimeout",
+                                             "SlowDown",
                                              "Throttling",
+                                             "ThrottlingException",
                                              "XAmzContentSHA256Mismatch"};
   // The 404 of a missing bucket, or of a proxy, says nothing about the object.
   if (status == 404 && (code == "NoSuchKey" || code == "BlobNotFound")) return not_found;
@@ -95,6 +117,14 @@ StoreError::Kind kind_of_response(int status, std::string_view code) {
 
 }  // namespace
 
+CloudFields parse_json_fields(std::string_view json) {
+  boost::system::error_code error;
+  const boost::json::value document = boost::json::parse(json, error);
+  CloudFields fields;
+  if (document.is_object()) add_json_fields(document.get_object(), "", fields);
+  return fields;
+}
+
 std::optional<ListingPage> parse_s3_listing(std::string_view xml) {
   const pugi::xml_document document = parse_xml(xml);
   const pugi::xml_node root = document.child("ListBucketResult");
@@ -103,6 +133,8 @@ std::optional<ListingPage> parse_s3_listing(std::string_view xml) {
   for (const pugi::xml_node object : root.children("Contents")) {
     const auto modified_ms = parse_utc_ms(object.child_value("LastModified"), kIsoTimeFormat);
     if (!add_listed(page, object.child_value("Key"), object.child_value("Size"), modified_ms)) return std::nullopt;
+    const std::string_view storage_class = object.child_value("StorageClass");
+    page.objects.back().is_archived = storage_class == "GLACIER" || storage_class == "DEEP_ARCHIVE";
   }
   if (!root.child("IsTruncated").text().as_bool()) return page;
   page.next = root.child_value("NextContinuationToken");
@@ -118,9 +150,10 @@ std::optional<ListingPage> parse_azure_listing(std::string_view xml) {
   for (const pugi::xml_node blob : root.child("Blobs").children("Blob")) {
     const pugi::xml_node properties = blob.child("Properties");
     if (std::string_view(properties.child_value("ResourceType")) == "directory") continue;
-    const auto modified_ms = parse_utc_ms(properties.child_value("Last-Modified"), "%a, %d %b %Y %H:%M:%S");
+    const auto modified_ms = parse_utc_ms(properties.child_value("Last-Modified"), kHttpTimeFormat);
     if (!add_listed(page, blob.child_value("Name"), properties.child_value("Content-Length"), modified_ms))
       return std::nullopt;
+    page.objects.back().is_archived = std::string_view(properties.child_value("AccessTier")) == "Archive";
   }
   return page;
 }
@@ -165,8 +198,11 @@ std::optional<CloudCredentials> parse_aws_credentials(std::string_view json) {
   return aws_credentials_of(parse_json_fields(json), "Token");
 }
 
-std::optional<CloudCredentials> parse_azure_token(std::string_view json, std::int64_t now_ms) {
+std::optional<CloudCredentials> parse_bearer_token(std::string_view json, std::int64_t now_ms) {
   const CloudFields fields = parse_json_fields(json);
+  const auto end_ms = parse_utc_ms(field_of(fields, "expireTime").c_str(), kIsoTimeFormat);
+  if (end_ms && !field_of(fields, "accessToken").empty())
+    return CloudCredentials{"", "", fields.at("accessToken"), *end_ms};
   const bool is_absolute = fields.contains("expires_on");
   const auto seconds = parse_java_integer<std::uint32_t>(field_of(fields, is_absolute ? "expires_on" : "expires_in"));
   std::string token = field_of(fields, "access_token");
@@ -174,17 +210,26 @@ std::optional<CloudCredentials> parse_azure_token(std::string_view json, std::in
   return CloudCredentials{"", "", std::move(token), (is_absolute ? 0 : now_ms) + std::int64_t{*seconds} * 1000};
 }
 
-StoreError error_of_response(const HttpCallResponse& response) {
+std::int64_t retry_after_ms(const CloudFields& headers, std::int64_t now_ms) {
+  for (const char* const name : {"x-ms-retry-after-ms", "retry-after-ms", "x-amz-retry-after"})
+    if (const auto ms = parse_java_integer<std::uint32_t>(field_of(headers, name))) return *ms;
+  const std::string text = field_of(headers, "retry-after");
+  if (const auto seconds = parse_java_integer<std::uint32_t>(text)) return std::int64_t{*seconds} * 1000;
+  return std::max(parse_utc_ms(text.c_str(), kHttpTimeFormat).value_or(now_ms), now_ms) - now_ms;
+}
+
+StoreError error_of_response(const HttpCallResponse& response, const Redaction& redaction) {
   const std::string code = error_code_of(response);
-  std::string message = fmt::format("HTTP status {}{}{}", response.status, code.empty() ? "" : " ", code);
+  std::string message =
+      fmt::format("HTTP status {}{}{}", response.status, code.empty() ? "" : " ", redaction.clean(code));
   if (response.is_success() && code.empty()) message += " with an unexpected body";
   for (const std::string& region :
        {field_of(response.headers, "x-amz-bucket-region"), xml_text_at(response.body, "Error/Region").value_or("")}) {
     if (!is_short_word(region)) continue;
-    message += fmt::format(" (the bucket is in the region {})", region);
+    message += fmt::format(" (the bucket is in the region {})", redaction.clean(region));
     break;
   }
-  return {kind_of_response(response.status, code), std::move(message)};
+  return {kind_of_response(response.status, code), message + explanation_of(response, redaction)};
 }
 
 }  // namespace muir::storage

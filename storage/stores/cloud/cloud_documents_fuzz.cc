@@ -1,9 +1,11 @@
 // Any bytes as a response of a store or of a service for credentials, alone and inside the expected documents.
+#include <algorithm>
 #include <cstdlib>
 #include <string>
 
 #include "storage/stores/cloud/aws_profiles.h"
 #include "storage/stores/cloud/cloud_documents.h"
+#include "storage/stores/cloud/google_credentials.h"
 #include "wire/http/response_receiver.h"
 
 namespace muir::storage {
@@ -12,13 +14,15 @@ namespace {
 // Each $ stands for the input.
 constexpr std::string_view kFuzzedDocuments[] = {
     "$",
-    "<Error><Code>$</Code><Region>$</Region></Error>",
+    "<Error><Code>$</Code><Region>$</Region><Message>$</Message><RequestId>$</RequestId></Error>",
     ("<ListBucketResult><Contents><Key>a</Key><Size>1$</Size><LastModified>2020-01-01T00:00:0$</LastModified>"
      "</Contents></ListBucketResult>"),
     "<EnumerationResults><Blobs><Blob><Name>$</Name><Properties>$</Properties></Blob></Blobs></EnumerationResults>",
     "<ListMultipartUploadsResult><Upload><Key>a</Key>$</Upload></ListMultipartUploadsResult>",
     "<a><b><Credentials>$</Credentials></b></a>",
     R"({"AccessKeyId":"a","SecretAccessKey":"b","Expiration":"$","access_token":"c","expires_in":"$"})",
+    R"({"type":"service_account","token_uri":"https://a.invalid","client_email":"a","private_key":"$"})",
+    R"({"type":"external_account","token_url":"$","credential_source":{"file":"$"},"expireTime":"$"})",
 };
 
 void parse_as_everything(const std::string& document) {
@@ -27,8 +31,14 @@ void parse_as_everything(const std::string& document) {
   parse_upload_ids(document, "a");
   parse_sts_credentials(document);
   parse_aws_credentials(document);
-  parse_azure_token(document, 0);
-  if (!is_word_with(error_of_response({400, {}, document}).message, " ()._-")) std::abort();
+  parse_bearer_token(document, 0);
+  static_cast<void>(parse_google_key(document));
+  if (retry_after_ms({{"retry-after", document}}, 0) < 0) std::abort();
+  const Redaction redaction(form_request({}, document), "s3cr3t");
+  const std::string message = error_of_response({400, {}, document}, redaction).message;
+  if (message.size() > 2 * Redaction::kTextBytesMax || message.find("s3cr3t") != std::string::npos ||
+      std::ranges::any_of(message, [](char letter) { return letter < ' ' || letter > '~'; }))
+    std::abort();
 }
 
 void receive_as_response(const std::string& text) {
@@ -54,7 +64,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   parse_as_everything(document);
   receive_as_response(text);
   AwsProfiles profiles;
-  parse_aws_profiles(text, size % 2 == 0, profiles);
+  static_cast<void>(parse_aws_profiles(text, size % 2 == 0, profiles));
   CloudUrl::parse("http://" + text);
   return 0;
 }

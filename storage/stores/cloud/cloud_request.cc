@@ -48,7 +48,7 @@ std::optional<CloudUrl> CloudUrl::parse(std::string_view text) {
   url.path = text.substr(url.authority.size());
   const std::string host = url.host();
   const std::string port = url.authority.substr(host.size());
-  if (!is_word_with(host, "-._[:]") || !is_word_with(url.path + "/", "-._~/%+=:,")) return std::nullopt;
+  if (!is_word_with(host, "-._[:]") || !is_word_with(url.path + "/", "-._~/%+=:,@")) return std::nullopt;
   if (!port.empty() && (port[0] != ':' || !parse_java_integer<std::uint16_t>(port.substr(1)))) return std::nullopt;
   if (port == (url.is_https ? ":443" : ":80")) url.authority = host;  // As stores expect it in signatures.
   return url;

@@ -46,6 +46,8 @@ struct CloudRequest {
   ByteView body;
   std::string escaped_query;  // Follows `query` as it is.
   bool bypasses_proxy = false;
+  bool continues_upload = false;  // Its failure loses the parts that were sent, so it gets more attempts.
+  bool allows_silence = false;    // The server may send nothing until the time-out.
 
   MutableByteView into;                      // Receives the body of a successful response, unless it is empty.
   std::size_t response_bytes_max = 8 << 20;  // The limit of a successful response without `into`.

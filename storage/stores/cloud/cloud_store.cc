@@ -7,7 +7,6 @@
 #include "storage/stores/cloud/signatures.h"
 #include "storage/stores/object_name.h"
 #include "wire/base/stoppable_sleep.h"
-#include "wire/base/uuid.h"
 
 namespace muir::storage {
 namespace {
@@ -16,9 +15,8 @@ StoreError error_about(const CloudRequest& request, StoreError::Kind kind, std::
   return {kind, fmt::format("{} {}: {}", request.method, request.url.to_string(), why)};
 }
 
-// The pause has a random part, so that requests which were throttled together do not return together.
-std::chrono::milliseconds pause_after(int attempt) {
-  return std::chrono::milliseconds((50 + std::hash<Uuid>()(Uuid::random()) % 50) * attempt * attempt);
+bool reports_expired_token(const HttpCallResponse& response) {
+  return response.status == 401 || xml_text_at(response.body, "Error/Code") == "ExpiredToken";
 }
 
 }  // namespace
@@ -37,7 +35,8 @@ CloudRequest CloudStore::request_for(std::string method, const std::string& name
   return request;
 }
 
-StoreResult<HttpCallResponse> CloudStore::attempt(CloudRequest request, const char* element, Instant deadline) {
+StoreResult<HttpCallResponse> CloudStore::attempt(CloudRequest request, const char* element, Instant deadline,
+                                                  HttpCallResponse& failed) {
   const auto credentials = credentials_.get();
   if (!credentials) return credentials.error();
   authenticate(request, *credentials);
@@ -45,7 +44,8 @@ StoreResult<HttpCallResponse> CloudStore::attempt(CloudRequest request, const ch
   auto response = transport_->send(request, std::min(left, settings_.attempt_timeout));
   if (!response || (response->is_success() && (element == nullptr || xml_text_at(response->body, element))))
     return response;
-  StoreError error = error_of_response(*response);
+  StoreError error = error_of_response(*response, Redaction(request, credentials->secret));
+  failed = std::move(*response);
   // Listing uploads is an optional permission, so its rejection says nothing about the credentials.
   const bool is_optional = request.method == "GET" && request.query.contains("uploads");
   if (error.kind == StoreError::Kind::rejected && !is_optional) credentials_.renew_soon();
@@ -54,12 +54,16 @@ StoreResult<HttpCallResponse> CloudStore::attempt(CloudRequest request, const ch
 
 StoreResult<HttpCallResponse> CloudStore::call(const CloudRequest& request, const char* element) {
   const Instant deadline = system_clock().now() + settings_.call_timeout;
+  const int attempts_max = settings_.retries.attempts_max * (request.continues_upload ? 2 : 1);
   for (int count = 1;; ++count) {
-    auto response = attempt(request, element, deadline);
+    HttpCallResponse failed;
+    auto response = attempt(request, element, deadline, failed);
     if (response) return response;
     const StoreError& error = response.error();
-    const auto pause = pause_after(count);
-    if (error.kind != StoreError::Kind::unavailable || count == kAttemptsMax ||
+    auto pause = settings_.retries.pause_after(count, failed, system_clock().wall_ms());
+    const bool renews = count == 1 && reports_expired_token(failed);
+    if (renews) pause += std::chrono::milliseconds(CredentialCache::kPauseMsMin);
+    if ((error.kind != StoreError::Kind::unavailable && !renews) || count >= attempts_max ||
         system_clock().now() + pause >= deadline ||
         !sleep_unless_stopped(pause, transport_->cancellation().get_token()))
       return error_about(request, error.kind, error.message);

@@ -8,6 +8,7 @@
 #include "storage/stores/cloud/cloud_documents.h"
 #include "storage/stores/cloud/credential_service.h"
 #include "storage/stores/cloud/part_reader.h"
+#include "storage/stores/cloud/retry_policy.h"
 
 namespace muir::storage {
 
@@ -18,13 +19,12 @@ struct CloudSettings {
   std::size_t part_bytes = 25 << 20;
   std::chrono::milliseconds attempt_timeout = std::chrono::minutes(5);
   std::chrono::milliseconds call_timeout = std::chrono::minutes(10);  // For all attempts of one request.
+  RetryPolicy retries;
 };
 
 // The part of S3 and Azure Blob that is the same: reads, paging, retries and errors.
 class CloudStore : public ObjectStore {
  public:
-  static constexpr int kAttemptsMax = 3;
-
   StoreResult<std::uint64_t> put(const std::string& name, const Source& source) override;
   StoreResult<> read(const std::string& name, std::uint64_t position, MutableByteView into) override;
   StoreResult<OwnedBytes> get(const std::string& name, std::size_t bytes_max) override;
@@ -52,7 +52,9 @@ class CloudStore : public ObjectStore {
   virtual StoreResult<> remove_parts(const std::string& name) = 0;
   virtual StoreResult<std::optional<ListingPage>> list_page(const std::string& prefix, const std::string& token) = 0;
 
-  StoreResult<HttpCallResponse> attempt(CloudRequest request, const char* element, Instant deadline);
+  // Leaves an unsuccessful response in `failed`.
+  StoreResult<HttpCallResponse> attempt(CloudRequest request, const char* element, Instant deadline,
+                                        HttpCallResponse& failed);
 
   const CloudSettings settings_;
   const std::unique_ptr<CloudTransport> transport_;

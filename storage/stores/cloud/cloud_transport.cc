@@ -28,7 +28,7 @@ StoreResult<HttpCallResponse> CloudTransport::send(const CloudRequest& request, 
                 .checks_certificate = request.url.authority != settings_.unverified_authority,
                 .bypasses_proxy = request.bypasses_proxy || request.url.is_loopback(),
                 .connect_timeout = kStallMax,
-                .read_timeout = kStallMax};
+                .read_timeout = request.allows_silence ? timeout : kStallMax};
   for (const auto& [name, value] : request.headers) {
     if (std::ranges::any_of(value, [](unsigned char letter) { return letter < ' '; }))
       return StoreError{rejected, fmt::format("the value for {} has a control character", name)};

@@ -19,7 +19,7 @@ class CloudTransport {
     std::string unverified_authority;
   };
 
-  static constexpr std::chrono::seconds kStallMax{20};
+  static constexpr std::chrono::seconds kStallMax{30};
   static constexpr std::size_t kErrorBytesMax = 64 << 10;
 
   // Fails if libcurl is not installed.

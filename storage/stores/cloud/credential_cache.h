@@ -17,7 +17,7 @@ struct CloudCredentials {
 
   std::string id;
   std::string secret;
-  std::string token;  // The session token of AWS, or the bearer token of Azure.
+  std::string token;  // The session token of AWS, or the bearer token of Azure or Google.
   std::int64_t expires_ms = kNever;
 };
 

@@ -24,6 +24,10 @@ std::string cloud_variable(const char* name, const std::string& otherwise = "");
 // Returns the URL in a variable of the environment.
 StoreResult<CloudUrl> url_in_variable(const char* name, const std::string& otherwise);
 
+// Returns whether an optional file is absent.  A broken link, or a file in a folder without access, is not.  A folder
+// that is itself hidden, as by systemd's ProtectHome, counts as empty.
+bool is_absent_file(const std::string& path);
+
 // Returns the token in a file, without its line end.  The platform replaces such files, so callers keep no copy.
 StoreResult<std::string> read_token_file(const std::string& path);
 
@@ -36,6 +40,9 @@ StoreResult<std::string> ask_service(CloudTransport& transport, CloudRequest req
 
 CredentialResult ask_for_credentials(CloudTransport& transport, const CloudRequest& request,
                                      std::optional<CloudCredentials> (*parse)(std::string_view));
+
+// Returns the bearer token in a response of Microsoft or Google.
+CredentialResult ask_for_token(CloudTransport& transport, const CloudRequest& request);
 
 inline StoreError store_rejection(std::string message) { return {StoreError::Kind::rejected, std::move(message)}; }
 

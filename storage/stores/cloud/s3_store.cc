@@ -10,8 +10,19 @@ class S3Store final : public CloudStore {
   S3Store(CloudSettings cloud, S3Settings s3, std::unique_ptr<CloudTransport> transport)
       : CloudStore(std::move(cloud), std::move(transport)), s3_(std::move(s3)) {}
 
+  StoreResult<bool> is_versioned() override {
+    const auto response = call(request_for("GET", "", {{"versioning", ""}}));
+    if (!response) return response.error();
+    return xml_text_at(response->body, "VersioningConfiguration/Status") == "Enabled";
+  }
+
  private:
   void authenticate(CloudRequest& request, const CloudCredentials& credentials) const override {
+    if (credentials.id.empty()) {
+      request.headers["date"] = http_date(system_clock().wall_ms());
+      if (!credentials.token.empty()) request.headers["authorization"] = "Bearer " + credentials.token;
+      return;
+    }
     const bool signs_body = s3_.signs_uploads || !request.headers.contains("content-md5");
     request.headers["x-amz-content-sha256"] = signs_body ? sha256_hex(request.body) : "UNSIGNED-PAYLOAD";
     SigV4Signer{credentials, s3_.region, "s3", system_clock().wall_ms()}.sign(request);
@@ -20,6 +31,8 @@ class S3Store final : public CloudStore {
   CloudFields creation_headers() const override {
     CloudFields headers{{"content-type", "application/octet-stream"}};
     if (s3_.storage_class != "STANDARD") headers["x-amz-storage-class"] = s3_.storage_class;
+    if (!s3_.sse_algorithm.empty()) headers["x-amz-server-side-encryption"] = s3_.sse_algorithm;
+    if (!s3_.sse_kms_key_id.empty()) headers["x-amz-server-side-encryption-aws-kms-key-id"] = s3_.sse_kms_key_id;
     return headers;
   }
 
@@ -39,7 +52,9 @@ class S3Store final : public CloudStore {
     std::vector<std::string> etags;
     while (true) {
       const std::string number = std::to_string(etags.size() + 1);
-      const auto sent = call(request_for("PUT", name, {{"partNumber", number}, {"uploadId", id}}, parts.part()));
+      CloudRequest part = request_for("PUT", name, {{"partNumber", number}, {"uploadId", id}}, parts.part());
+      part.continues_upload = true;
+      const auto sent = call(part);
       if (!sent) return sent.error();
       etags.push_back(field_of(sent->headers, "etag"));
       if (parts.is_last()) break;
@@ -48,6 +63,7 @@ class S3Store final : public CloudStore {
     const std::string document = completion_document(etags);
     CloudRequest request = request_for("POST", name, {{"uploadId", id}}, muir::as_bytes(document));
     request.headers["content-type"] = "application/xml";
+    request.continues_upload = request.allows_silence = true;
     return execute(request, "CompleteMultipartUploadResult");  // An error can arrive with status 200.
   }
 
