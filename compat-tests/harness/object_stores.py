@@ -8,10 +8,12 @@ import hmac
 import http.client
 import json
 import pathlib
+import platform
 import subprocess
 import time
 import urllib.parse
 import xml.etree.ElementTree as xml
+import zipfile
 from typing import Self
 
 from harness.broker_process import die_with_parent
@@ -19,10 +21,12 @@ from harness.free_ports import free_ports
 from harness.paths import HARNESS
 from harness.polling import eventually
 from harness.s3_mock import ACCESS_KEY, BUCKET, REGION, SECRET_KEY, S3Mock, s3_settings, signature_of
-from harness.test_cache import install_from_conda_forge, made_once, step
+from harness.test_cache import CannotPrepare, download, install_from_conda_forge, made_once, step
 
-__all__ = ["Azurite", "S3Mock", "SeaweedFs", "StoreProcess"]
+__all__ = ["Azurite", "MinIo", "S3Mock", "SeaweedFs", "StoreProcess"]
 SEAWEEDFS_VERSION = "4.18"
+MINIO_PACKAGE = "minio-server-2025.01.20.14.49.07-hbcca054_1"
+MINIO_SHA256 = "64ec235861580506d91aea596e7459afe2587322567246a35b247318606db43b"
 START_SECONDS_MAX = 300
 
 
@@ -84,7 +88,31 @@ class StoreProcess:
         raise NotImplementedError
 
 
-class SeaweedFs(StoreProcess):
+class S3Process(StoreProcess):
+    def create_bucket(self) -> None:
+        self.call("PUT", "")
+
+    def call(self, method: str, path: str, query: dict[str, str] | None = None, body: bytes = b"") -> tuple[int, bytes]:
+        return self.send_signed(method, f"/{BUCKET}{urllib.parse.quote(path)}?{urllib.parse.urlencode(query or {})}", body)
+
+    def send_signed(self, method: str, target: str, body: bytes, service: str = "s3") -> tuple[int, bytes]:
+        now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+        digest, scope = hashlib.sha256(body).hexdigest(), f"{now[:8]}/{REGION}/{service}/aws4_request"
+        headers = {"host": f"127.0.0.1:{self.port}", "x-amz-content-sha256": digest, "x-amz-date": now}
+        headers["authorization"] = (f"AWS4-HMAC-SHA256 Credential={ACCESS_KEY}/{scope}, SignedHeaders={';'.join(headers)}, "
+                                    f"Signature={signature_of(SECRET_KEY, scope, method, target, headers, digest)}")
+        if service == "sts":
+            headers["content-type"] = "application/x-www-form-urlencoded"
+        return self.send(method, target, headers, body)
+
+    def keys(self) -> list[str]:
+        return self.listed({"list-type": "2"}, "Key")
+
+    def settings(self, prefix: str = "") -> dict[str, str]:
+        return s3_settings(self.url, prefix)
+
+
+class SeaweedFs(S3Process):
     def command(self) -> list[str]:
         installed = made_once(f"seaweedfs-{SEAWEEDFS_VERSION}", [],
                               lambda folder: install_from_conda_forge(folder / "env", f"seaweedfs={SEAWEEDFS_VERSION}"))
@@ -102,23 +130,49 @@ class SeaweedFs(StoreProcess):
         for name, port in self.ports.items():  # It creates these sockets outside of its folder.
             pathlib.Path(f"/tmp/seaweedfs-{name.replace('.port', '').replace('.', '-')}-{port}.sock").unlink(missing_ok=True)
 
-    def create_bucket(self) -> None:
-        self.call("PUT", "")
 
-    def call(self, method: str, path: str, query: dict[str, str] | None = None, body: bytes = b"") -> tuple[int, bytes]:
-        target = f"/{BUCKET}{urllib.parse.quote(path)}?{urllib.parse.urlencode(query or {})}"
-        now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
-        digest, scope = hashlib.sha256(body).hexdigest(), f"{now[:8]}/{REGION}/s3/aws4_request"
-        headers = {"host": f"127.0.0.1:{self.port}", "x-amz-content-sha256": digest, "x-amz-date": now}
-        headers["authorization"] = (f"AWS4-HMAC-SHA256 Credential={ACCESS_KEY}/{scope}, SignedHeaders={';'.join(headers)}, "
-                                    f"Signature={signature_of(SECRET_KEY, scope, method, target, headers, digest)}")
-        return self.send(method, target, headers, body)
+def unpack_minio(folder: pathlib.Path) -> None:
+    if platform.machine() != "x86_64":
+        raise CannotPrepare("the pinned MinIO is for x86-64")
+    archive, inner = folder / "package.zip", folder / f"pkg-{MINIO_PACKAGE}.tar.zst"
+    download(f"https://conda.anaconda.org/conda-forge/linux-64/{MINIO_PACKAGE}.conda", archive, MINIO_SHA256)
+    with zipfile.ZipFile(archive) as packed:
+        packed.extract(inner.name, folder)
+    step("tar", "--zstd", "--no-same-owner", "-xf", inner, "-C", folder, "bin/minio")
+    step("rm", archive, inner)
 
-    def keys(self) -> list[str]:
-        return self.listed({"list-type": "2"}, "Key")
 
-    def settings(self, prefix: str = "") -> dict[str, str]:
-        return s3_settings(self.url, prefix)
+class MinIo(S3Process):
+    KMS_KEY = "segments"
+
+    def command(self) -> list[str]:
+        options = {"ROOT_USER": ACCESS_KEY, "ROOT_PASSWORD": SECRET_KEY, "SITE_REGION": REGION, "UPDATE": "off", "BROWSER": "off",
+                   "CALLHOME_ENABLE": "off", "KMS_SECRET_KEY": f"{self.KMS_KEY}:{base64.b64encode(bytes(32)).decode()}"}
+        return ["env", "-i", f"HOME={self.folder}", *(f"MINIO_{name}={value}" for name, value in options.items()),
+                str(made_once(MINIO_PACKAGE, [], unpack_minio) / "bin" / "minio"), "server", "--quiet",
+                "--address", f"127.0.0.1:{self.port}", str(self.folder / "data")]
+
+    def must(self, method: str, target: str, body: str, service: str = "s3") -> bytes:
+        status, response = self.send_signed(method, target, body.encode(), service)
+        assert status == 200, response
+        return response
+
+    def set_quota(self, size_bytes: int) -> None:
+        """0 removes it.  MinIO rejects an object of that size at once, but counts the stored bytes only after a minute or more."""
+        self.must("PUT", f"/minio/admin/v3/set-bucket-quota?bucket={BUCKET}", json.dumps({"quota": size_bytes, "quotatype": "hard"}))
+
+    def enable_versioning(self) -> None:
+        self.must("PUT", f"/{BUCKET}?versioning=", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
+
+    def read_only_settings(self, prefix: str = "") -> dict[str, str]:
+        """Their credentials can only read and list objects, for 12 hours."""
+        rule = {"Effect": "Allow", "Action": ["s3:GetObject", "s3:ListBucket"], "Resource": [f"arn:aws:s3:::{BUCKET}*"]}
+        form = {"Action": "AssumeRole", "Version": "2011-06-15", "DurationSeconds": "43200",
+                "Policy": json.dumps({"Version": "2012-10-17", "Statement": [rule]})}
+        issued = xml.fromstring(self.must("POST", "/", urllib.parse.urlencode(form), "sts"))
+        names = {"access.key.id": "AccessKeyId", "secret.access.key": "SecretAccessKey", "session.token": "SessionToken"}
+        keys = {f"rsm.config.storage.aws.{key}": issued.findtext(f".//{{*}}{name}", "") for key, name in names.items()}
+        return self.settings(prefix) | keys
 
 
 class Azurite(StoreProcess):

@@ -139,6 +139,8 @@ class S3Mock(MockServer):
         self.modified: dict[str, float] = {}
         self.uploads: dict[str, tuple[str, dict[int, bytes]]] = {}  # The key and the parts of each unfinished upload.
         self.credentials = {ACCESS_KEY: (SECRET_KEY, "")}  # The secret and the session token of each key.
+        self.is_versioned = False  # It only says so.
+        self.storage_classes: dict[str, str] = {}  # Only listings show them.
         self.page_size = 1000
         self.delay_seconds = 0.0
         self.delayed = set(METHODS)
@@ -217,12 +219,15 @@ class S3Mock(MockServer):
 
     def listing(self, query: dict[str, str]) -> MockResponse:
         prefix = query.get("prefix", "")
+        if "versioning" in query:
+            return document("VersioningConfiguration", elements(Status="Enabled") if self.is_versioned else "")
         if "uploads" in query:
             uploads = [elements(Key=key, UploadId=name) for name, (key, _) in self.uploads.copy().items() if key.startswith(prefix)]
             return document("ListMultipartUploadsResult", "".join(f"<Upload>{one}</Upload>" for one in uploads))
         keys = [key for key in self.keys() if key.startswith(prefix) and key > query.get("continuation-token", "")]
         page = keys[:self.page_size]
-        rows = [elements(Key=key, Size=len(self.objects.get(key, b"")), LastModified=iso_time(self.modified.get(key, 0))) for key in page]
+        rows = [elements(Key=key, Size=len(self.objects.get(key, b"")), LastModified=iso_time(self.modified.get(key, 0)),
+                         StorageClass=self.storage_classes.get(key, "STANDARD")) for key in page]
         end = elements(IsTruncated="false") if page == keys else elements(IsTruncated="true", NextContinuationToken=page[-1])
         return document("ListBucketResult", "".join(f"<Contents>{row}</Contents>" for row in rows) + end)
 

@@ -27,6 +27,11 @@ def without_keys(store: dict[str, str]) -> dict[str, str]:
     return {"muir.tiered.url": store["muir.tiered.url"]}
 
 
+def segment_keys(keys: list[str]) -> list[str]:
+    """Leaves out the objects that brokers keep for themselves."""
+    return [key for key in keys if "/muir-" not in f"/{key}"]
+
+
 class StoreCase(TieredCase):
     """One node, which starts again with each change of its settings.  No output may have a secret."""
 
@@ -93,9 +98,9 @@ class StoreCase(TieredCase):
         small.verify(0, small.fill_store(3))
         large, value = self.write_large_segment()
         self.read_large_segment(large, value)
-        self.assertEqual([key.startswith(ODD_PREFIX) for key in keys()], [True] * 9, keys())
+        self.assertEqual([key.startswith(ODD_PREFIX) for key in segment_keys(keys())], [True] * 9, keys())
         found = json.loads(self.muir("tiered", "check", *self.node.command()[2:], "-b", self.node.address, "--output", "json"))
         self.assertEqual((found["missing"], found["orphaned"]), ([], []))
         small.delete()
         large.delete()
-        eventually(lambda: f"no objects: {keys()}", lambda: not keys(), pause=0.1)
+        eventually(lambda: f"no objects: {keys()}", lambda: not segment_keys(keys()), pause=0.1)
