@@ -67,6 +67,8 @@ muir_library(server/config/tiering DEPENDS wire/base wire/codec storage/stores s
 muir_library(server/metadata DEPENDS wire/base wire/codec wire/schema storage/log storage/raft auth/acl auth/sasl
              server/runtime/metrics server/runtime server/config)
 muir_library(server/metadata/links DEPENDS wire/base wire/schema server/config server/metadata)
+muir_library(server/metadata/tiering DEPENDS wire/base wire/record storage/disk storage/objects storage/stores storage/tiering
+             server/config server/config/tiering server/metadata PRIVATE_LINK OpenSSL::Crypto)
 muir_library(server/transport/tokens DEPENDS wire/base wire/codec auth/tls server/runtime server/runtime/http
              server/config storage/stores/cloud)
 muir_library(server/transport DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl auth/tls
@@ -171,7 +173,8 @@ muir_library(server/broker/tenants DEPENDS wire/base wire/codec wire/schema wire
              server/broker/services server/broker/tiering server/metadata/links server/broker/client)
 muir_library(server/broker/tiering DEPENDS wire/base wire/record storage/encryption storage/log
              storage/objects storage/tiering server/runtime server/config server/metadata server/kraft/channel
-             server/replica/partitions server/broker/client)
+             server/replica/partitions server/broker/client storage/stores server/metadata/tiering server/coordinator/group
+             server/coordinator/host server/transport server/transport/tokens wire/schema)
 muir_library(server/broker/links/context DEPENDS wire/base server/runtime server/config server/metadata server/metadata/links)
 muir_library(server/broker/links/source DEPENDS wire/base wire/codec wire/schema server/config server/metadata
              server/metadata/links server/transport server/transport/tokens server/tenancy/tenant server/broker/tenants
@@ -263,11 +266,13 @@ muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/dis
              server/broker/telemetry server/broker/tenants server/proxy server/admin/http
              server/admin/strimzi server/admin/console server/admin/metrics server/handlers server/handlers/telemetry
              server/handlers/tenant server/process/plugins server/admin/traffic server/config/tiering
-             server/broker/tiering server/proxy/links server/proxy/tenants server/broker/links SOURCES ${version_source})
+             server/broker/tiering server/proxy/links server/proxy/tenants server/broker/links server/metadata/tiering
+             SOURCES ${version_source})
 muir_library(server/process/migration DEPENDS storage/disk storage/log storage/raft server/runtime server/config
              server/metadata server/client/connection server/client/admin server/kraft/quorum server/net
              server/broker/tenants server/process server/process/plugins server/request/authorizers
-             server/request/login/strimzi server/transport/tokens server/admin/strimzi server/config/tiering)
+             server/request/login/strimzi server/transport/tokens server/admin/strimzi server/config/tiering
+             server/broker/tiering)
 
 # Floor 11
 muir_library(server/cli/command_line DEPENDS wire/base wire/codec wire/record PRIVATE_LINK CLI11::CLI11)
@@ -288,7 +293,7 @@ muir_library(server/cli/dump DEPENDS wire/base wire/codec wire/schema wire/recor
 muir_library(server/cli/tiered DEPENDS wire/base wire/schema wire/record storage/disk storage/encryption storage/log
              storage/stores storage/tiering storage/objects server/config server/config/tiering server/metadata
              server/client/connection server/client/admin server/client/tiering server/kraft/quorum server/process
-             server/cli/command_line server/cli/commands)
+             server/cli/command_line server/cli/commands server/metadata/tiering server/coordinator/group)
 muir_library(server/cli/links DEPENDS wire/base server/config server/metadata/links server/client/connection
              server/client/links server/cli/command_line server/cli/target server/cli/commands)
 muir_library(server/cli DEPENDS wire/base server/config server/process server/cli/command_line server/cli/bench
@@ -311,7 +316,7 @@ muir_runs_rarely(server/config server/config/container server/config/documentati
                  server/admin/traffic
                  server/client/plugins server/admin/cruise_control server/process/plugins auth/claims
                  server/request/login/strimzi server/transport/tokens)
-muir_runs_rarely(server/broker/tiering storage/stores/cloud server/config/tiering wire/http)
+muir_runs_rarely(server/broker/tiering server/metadata/tiering storage/stores/cloud server/config/tiering wire/http)
 muir_runs_rarely(server/broker/links/import server/broker/links/state server/broker/tenants
                  server/metadata/links server/client/connection server/client/pages server/request/login wire/http
                  server/coordinator/streams_group)

@@ -79,8 +79,9 @@ def encryption(folder: pathlib.Path) -> dict[str, str]:
 
 
 def objects_in(root: pathlib.Path, topic: str = "") -> list[pathlib.Path]:
-    """Returns the objects of a file store, or those of one topic.  Brokers may delete folders meanwhile."""
+    """Returns the objects of a file store without the state of clusters, or those of one topic.  Brokers may delete folders meanwhile."""
     paths = (pathlib.Path(folder, name) for folder, _, names in os.walk(root) for name in names)
+    paths = (path for path in paths if path.parent.parent.name != "muir-clusters")
     return sorted(path for path in paths if not topic or re.fullmatch(re.escape(topic) + r"-[\w-]{22}", path.parent.parent.name))
 
 

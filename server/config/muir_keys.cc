@@ -245,6 +245,9 @@ constexpr ConfigKey kMuirKeys[] = {
      "The time between two readings in the history of usage. Give all brokers the same value."},
     {"muir.tiered.orphan.delay.ms", LONG, "86400000", at_least(0), LOW, read_only, honoured,
      "How long a broker waits before it deletes the remote segments of a topic that it has not seen since its start."},
+    {"muir.tiered.secrets.key.file", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
+     "A file with at least 32 random characters. Users and tenants are encrypted with it and uploaded to the tiered "
+     "store, for a restore. Without it they are not uploaded."},
     {"muir.tiered.url", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
      "Turns tiered storage on and names its store: `s3://BUCKET/PREFIX`, `gs://BUCKET/PREFIX`, "
      "`azure://CONTAINER/PREFIX` or `file:///PATH`. `muir config --tiered URL` prints the keys that it stands for."},

@@ -60,7 +60,7 @@ constexpr ConfigKey kRemoteStorageKeys[] = {
     {"remote.log.metadata.manager.impl.prefix", STRING, "rlmm.config.", rule(Rule::Kind::non_empty_string), MEDIUM,
      read_only, honoured},
     {"remote.log.metadata.manager.listener.name", STRING, kNull, rule(Rule::Kind::non_empty_string), MEDIUM, read_only,
-     no_meaning, "the metadata topic is read and written on the inter-broker listener"},
+     honoured, "Used if the inter-broker listener denies access to the metadata topic."},
     {"remote.log.reader.max.pending.tasks", INT, "100", at_least(1), MEDIUM, read_only, honoured,
      "Each tenant has this limit."},
     {"remote.log.reader.threads", INT, "10", at_least(1), MEDIUM, cluster_wide, honoured, kAppliesAtStart},

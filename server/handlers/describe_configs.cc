@@ -14,6 +14,7 @@
 #include "server/errors/api_error.h"
 #include "server/handlers/steps/effective_config.h"
 #include "server/handlers/steps/tenant_administration.h"
+#include "server/metadata/link_resources.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/metadata/private_calls.h"
 #include "server/metadata/topic_rules.h"
@@ -223,6 +224,17 @@ void describe_troubles(RequestContext& ctx, Described& result) {
   }
 }
 
+// Returns false for any other request.
+bool describe_restore(RequestContext& ctx, const RequestResource& resource, Described& result) {
+  if (resource.resource_name != "__remote_log_metadata" || type_of(resource) != ConfigResourceType::TOPIC ||
+      resource.configuration_keys != std::vector{kRestoredMark})
+    return false;
+  for (const auto& [key, value] :
+       ctx.services().metadata.image()->configs.of({ConfigResourceType::TOPIC, std::string(kRestoredMark)}))
+    result.configs.push_back({.name = ctx.keep(key), .value = ctx.keep(value)});
+  return true;
+}
+
 bool names_known_type(const RequestResource& resource) {
   switch (type_of(resource)) {
     case ConfigResourceType::TOPIC:
@@ -317,6 +329,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
       describe_troubles(ctx, result);
       continue;
     }
+    if (describe_restore(ctx, resource, result)) continue;
     if (kind == PrivateCall::Kind::traffic) {
       describe_traffic(ctx, resource, result);
       continue;

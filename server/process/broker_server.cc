@@ -49,9 +49,13 @@ ConfigResult<TieredStore> open_probed_store(const BrokerConfig& config) {
   if (!is_tiering_enabled(config)) return TieredStore();
   auto store = open_tiered_store(config);
   if (!store) return store;
+  for (const std::string& problem : {store->credentials_problem, store->cache_problem})
+    if (!problem.empty()) log_warn("A file for the tiered store cannot be used", field("error", problem));
+  if (knows_store(config, *store)) return store;
   const auto warning = probe_tiered_store(config);
   if (!warning) return warning.error();
   if (warning->empty()) {
+    std::ignore = remember_store(config.metadata_log_dir, *store);
     log_info("Checked the tiered store", field("store", store->description));
   } else {
     log_warn("The tiered store is unavailable", field("store", store->description), field("error", *warning));
@@ -72,7 +76,8 @@ ConfigResult<std::unique_ptr<BrokerServer>> BrokerServer::open(SharedServer& sha
   const auto key_statuses = std::make_shared<KeyStatuses>();
   const auto store = open_probed_store(*shared.stored_config);
   if (!store) return store.error();
-  auto keys = start_key_slots(*shared.config, key_statuses, {store->objects, store->key_prefix});
+  const auto owned = store->objects ? std::make_shared<OwnedStore>(*store) : nullptr;
+  auto keys = start_key_slots(*shared.config, key_statuses, {owned, store->key_prefix});
   if (!keys) return keys.error();
   auto disk = std::make_unique<ThreadedDisk>(shared.disk, shared.config->log_dirs);
   shared.log_dir_locks.clear();  // The LogManager takes its own locks.
@@ -80,16 +85,23 @@ ConfigResult<std::unique_ptr<BrokerServer>> BrokerServer::open(SharedServer& sha
   if (!logs) return invalid_config(fmt::format("Cannot open the log directories: {}", logs.error().message()));
   std::unique_ptr<BrokerServer> broker(new BrokerServer(shared, controller, std::move(disk), std::move(*logs)));
   broker->services_.key_statuses = key_statuses;
-  broker->segment_store_ = store->segments;
+  broker->store_ = owned;
   broker->shared_keys_ = keys->shared;
   return broker;
 }
 
 ConfigResult<> BrokerServer::open_tiering(const Services& services) {
-  if (!segment_store_) return {};
+  if (!store_) return {};
   auto settings = TieringSettings::from(*shared_.stored_config);
   if (!settings) return settings.error();
-  TieringDependencies dependencies{hosted_, shared_.publisher, services.get<NodeServices>().controller, segment_store_};
+  TieringDependencies dependencies{
+      hosted_, shared_.publisher,    services.get<NodeServices>().controller, store_->unchecked().segments,
+      store_,  &groups_.partitions()};
+  if (const auto security = load_metadata_security(*shared_.stored_config); !security) {
+    log_warn("Ignored the listener of the remote log metadata", field("error", security.error().message));
+  } else if (*security) {
+    dependencies.metadata_dialer.emplace(make_dialer(*shared_.shards.front(), "tiering", *security));
+  }
   dependencies.shared_keys = shared_keys_;
   dependencies.pass_barrier = [this] { return lease_.pass_barrier(); };
   dependencies.write_log_starts = [this] { return replicas_.write_log_offsets(); };
@@ -179,12 +191,14 @@ ReplicaManagerEvents BrokerServer::replica_events() {
   return events;
 }
 
-NodeDialer BrokerServer::make_dialer(Shard& shard, std::string_view purpose) {
+NodeDialer BrokerServer::make_dialer(Shard& shard, std::string_view purpose,
+                                     std::shared_ptr<const NodeSecurity> security) {
   NodeDialer::Settings settings;
   settings.client_id = fmt::format("broker-{}-{}-{}", shared_.config->node_id.value, purpose, shard.id().value);
   settings.setup_timeout = shared_.config->socket_connection_setup_timeout_ms;
   settings.silence_max = silence_max_between_brokers(shared_.config->broker_session_timeout_ms);
-  return NodeDialer(shard, &shared_.pool, shared_.broker_security, std::move(settings));
+  return NodeDialer(shard, &shared_.pool, security ? std::move(security) : shared_.broker_security,
+                    std::move(settings));
 }
 
 TransactionCoordinator::Dependencies BrokerServer::transaction_dependencies() {

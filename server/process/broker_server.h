@@ -36,6 +36,7 @@ class SegmentStore;
 
 namespace muir::server {
 
+class OwnedStore;
 class ShareDelivery;
 class SharedKeys;
 class StallWatch;
@@ -92,7 +93,8 @@ class BrokerServer {
   ReplicaManagerEvents replica_events();
   TransactionCoordinator::Dependencies transaction_dependencies();
   ShareStateClient::Dependencies share_state_dependencies();
-  NodeDialer make_dialer(Shard& shard, std::string_view purpose);
+  NodeDialer make_dialer(Shard& shard, std::string_view purpose,
+                         std::shared_ptr<const NodeSecurity> security = nullptr);
   void dir_failed(const Uuid& directory, bool is_last);
   Task<ConfigResult<>> register_with_cluster(std::vector<Endpoint> advertised);
   Task<ConfigResult<>> load();
@@ -122,7 +124,7 @@ class BrokerServer {
   ShareServices shares_;
   std::unique_ptr<ShareDelivery> share_delivery_;
   std::unique_ptr<StallWatch> stalls_;
-  std::shared_ptr<storage::SegmentStore> segment_store_;  // These three are null without tiered storage.
+  std::shared_ptr<OwnedStore> store_;  // These three are null without tiered storage.
   SharedKeys* shared_keys_ = nullptr;
   std::unique_ptr<Tiering> tiering_;
   std::unique_ptr<Links> links_;

@@ -15,6 +15,7 @@
 #include "server/config/sasl_kerberos.h"
 #include "server/config/tiering/tiered_store.h"
 #include "server/kraft/quorum/credential_files.h"
+#include "server/metadata/tiering/store_claim.h"
 #include "server/net/listener_tls.h"
 #include "server/net/listening_socket.h"
 #include "server/process/admin_listener.h"
@@ -123,8 +124,12 @@ ConfigResult<> check(const ConfigurationSource& source, const std::string& reque
   if (auto logins = check_logins_of_running_node(config, directories->metadata_directory_id); !logins) return logins;
   if (config.is_broker)
     if (auto tenants = configured_tenants(config); !tenants) return tenants.error();
-  if (config.is_broker && is_tiering_enabled(config))
-    if (auto store = probe_tiered_store(config); !store) return store.error();
+  if (config.is_broker && is_tiering_enabled(config)) {
+    const auto store = open_tiered_store(config);
+    if (!store) return store.error();
+    if (!knows_store(config, *store))
+      if (auto probed = probe_tiered_store(config); !probed) return probed.error();
+  }
   if (auto plugins = PluginThreads::open(config); !plugins) return plugins.error();
   return check_listeners(config, {numbers->begin() + 1, numbers->end()});
 }

@@ -270,5 +270,39 @@ TEST(ShardWithoutThread, RunsLoopTurnsOnTheThreadOfTheCaller) {
   EXPECT_EQ(Shard::current(), nullptr);
 }
 
+struct SharedCalls {
+  int count = 0;
+};
+
+// The other shard has no timer of its own, so its thread has to learn of this one.
+Task<std::thread::id> count_call(int expected) {
+  const std::thread::id thread = std::this_thread::get_id();
+  EXPECT_EQ(Shard::current()->name(), "b");
+  EXPECT_EQ(shard_metrics(), nullptr);
+  EXPECT_EQ(Shard::current()->local<SharedCalls>().count++, expected);
+  co_await sleep_until(system_clock().now() + milliseconds{1});
+  co_return thread;
+}
+
+Task<void> call_until_shared(Shard& other, ShardMetrics& metrics, int& shared) {
+  ShardMetrics::current = &metrics;
+  for (int i = 0; i < 20'000 && shared < 20; ++i) {
+    co_await sleep_until(system_clock().now() + milliseconds{1});
+    const std::thread::id here = std::this_thread::get_id();
+    const std::thread::id there = co_await call(other, [i] { return count_call(i); });
+    shared += here == there ? 1 : 0;
+    EXPECT_EQ(shard_metrics(), &metrics);
+  }
+}
+
+TEST_F(ShardTest, ASleepingShardRunsOnTheThreadOfItsCallerWithItsOwnState) {
+  a.share_threads();
+  b.share_threads();
+  ShardMetrics metrics;
+  int shared = 0;
+  run_on_a(call_until_shared(b, metrics, shared));
+  EXPECT_EQ(shared, 20);
+}
+
 }  // namespace
 }  // namespace muir::server

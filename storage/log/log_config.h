@@ -34,6 +34,7 @@ struct LogConfig {
   wire::TimestampType message_timestamp_type = wire::TimestampType::create_time;            // message.timestamp.type
   std::int64_t message_timestamp_before_max_ms = std::numeric_limits<std::int64_t>::max();  // ...before.max.ms
   std::int64_t message_timestamp_after_max_ms = 3'600'000;                                  // ...after.max.ms
+  bool reserves_space = false;                       // The log can grow a little on a full disk.  No setting.
   std::uint32_t resume_point_bytes = 8 << 20;        // See ResumePoints.  No setting.
   std::optional<wire::CompressionType> compression;  // compression.type; nothing: `producer`.
   std::int32_t compression_gzip_level = -1;          // compression.gzip.level

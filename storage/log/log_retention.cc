@@ -32,6 +32,7 @@ Task<Result<std::int64_t>> LogRetention::increment_log_start_offset(Offset offse
 // During a truncation the first segment may lie above the end.
 void LogRetention::drop_remote_part() {
   state_.uploaded_end = Offset{0};
+  state_.seen_end.reset();
   raise_log_start_offset(std::min(state_.local_start_offset(), state_.log_end_offset));
   state_.epochs.truncate_from_start(state_.log_start_offset);
 }
@@ -149,6 +150,8 @@ Task<Result<std::size_t>> LogRetention::delete_uploaded(std::size_t count) {
   const std::size_t closed = state_.segments.size() - 1;
   std::size_t uploaded = 0;
   while (uploaded < std::min(count, closed) && state_.end_offset_of(uploaded) <= stored_end) ++uploaded;
+  state_.freeable_end = state_.segments[uploaded]->base_offset();
+  while (uploaded > 0 && state_.seen_end && *state_.seen_end < state_.end_offset_of(uploaded - 1)) --uploaded;
   const auto removed = co_await remove_first(uploaded);
   if (!removed || uploaded < closed || count <= closed) co_return removed;
   const auto rolled = co_await appender_.roll_to(state_.log_end_offset);

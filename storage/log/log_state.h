@@ -100,7 +100,9 @@ struct LogState {
   Offset log_start_offset;
   Offset high_watermark;
   Offset log_end_offset;
-  Offset uploaded_end{0};  // See LogTiering.
+  Offset uploaded_end{0};  // See LogTiering for these three.
+  std::optional<Offset> seen_end;
+  Offset freeable_end{0};
   FlushProgress flushed;
   std::uint64_t truncations = 0;  // Grows when a truncation begins, and again when it ends.
   bool is_truncating = false;     // The files do not match the offsets.  Stays set if the truncation fails.

@@ -47,6 +47,12 @@ class LogTiering {
   std::uint64_t truncations() const { return state_.truncations; }
   void set_uploaded_end(Offset offset);
 
+  // After the first call, local retention removes only records that this broker has seen in its store.
+  void note_seen_in_store(Offset end) { state_.seen_end = std::max(end, seen_end()); }
+  Offset seen_end() const { return state_.seen_end.value_or(Offset{0}); }
+  // Returns the end of the uploaded segments that were past local retention at its last check.
+  Offset freeable_end() const { return std::min(state_.freeable_end, state_.uploaded_end); }
+
   // Only the leader counts the bytes, because the store has one copy.
   std::uint64_t remote_bytes() const { return remote_bytes_; }
   std::uint64_t remote_segment_count() const { return remote_segment_count_; }

@@ -117,6 +117,7 @@ void LogTruncator::begin_truncation(Offset offset) {
   ++state_.truncations;
   state_.positions.clear();
   state_.uploaded_end = Offset{0};
+  state_.seen_end.reset();
   std::erase_if(state_.gaps, [offset](const LogGap& gap) { return offset < gap.end; });
   lowest_truncation_ = std::min(lowest_truncation_.value_or(offset), offset);
 }

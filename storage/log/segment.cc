@@ -28,6 +28,7 @@ Segment::Segment(const Place& place, const LogConfig& config, std::int64_t now_m
                   static_cast<std::size_t>(config.segment_index_bytes)),
       transaction_index_(place.disk, path(kTxnIndexSuffix), base_offset_),
       is_preallocated_(config.preallocate),
+      next_reservation_at_(config.reserves_space ? 0 : UINT32_MAX),
       index_interval_bytes_(static_cast<std::uint32_t>(config.index_interval_bytes)),
       max_timestamp_{kNoTimestamp, base_offset_},
       roll_jitter_ms_(random_jitter_ms(config)),
@@ -199,10 +200,15 @@ Task<Result<void>> Segment::append(std::span<const ByteView> parts, std::span<co
   *cut_back = true;
   if (must_spill_indexes() || transaction_index_.must_write_out()) {
     const auto spilled = co_await spill_indexes();
-    if (!spilled) co_return spilled;
+    if (!spilled && (transaction_index_.must_write_out() || !is_out_of_space(spilled.error()))) co_return spilled;
   }
   const auto file = co_await file_.get();
   if (!file) co_return file.error();
+  if (next_reservation_at_ <= size_bytes_) {
+    constexpr std::uint32_t kReservedBytes = 256 << 10;
+    const auto reserved = co_await (*file)->preallocate(size_bytes_ + kReservedBytes);
+    if (reserved) next_reservation_at_ = size_bytes_ + kReservedBytes / 8;
+  }
   const auto written = co_await (*file)->write(size_bytes_, parts);
   if (!written) {
     const auto cut = co_await (*file)->truncate(size_bytes_);

@@ -200,6 +200,7 @@ class Segment {
   TimeIndex time_index_;
   TransactionIndex transaction_index_;
   bool is_preallocated_;
+  std::uint32_t next_reservation_at_;  // See LogConfig::reserves_space.
   std::uint32_t size_bytes_ = 0;
   std::uint32_t index_interval_bytes_;
   VerifiedRanges verified_;

@@ -34,7 +34,8 @@ Offset first_stored_offset(const RemoteSegments& segments, LogHistory history) {
   const Offset known = history.epochs.empty() ? history.log_start : history.epochs.front().start_offset;
   if (history.log_start < known && known <= history.local_start && segments.containing(known + -1).empty())
     history.log_start = known;
-  Offset first = history.local_start;
+  // Without a recorded deletion, the metadata of the missing segments may only be lost.
+  Offset first = std::min(history.local_start, std::max(history.log_start, segments.deleted_end()));
   for (const RemoteSegment& segment : segments.reaching(history.log_start)) {
     if (segment.state == RemoteState::copy_finished) first = std::min(first, segment.start_offset);
     if (first <= history.log_start) return history.log_start;
@@ -76,6 +77,13 @@ std::uint64_t remote_bytes_of(const RemoteSegments& segments, const LogHistory& 
     return true;
   });
   return sum;
+}
+
+std::optional<Offset> first_unlisted_offset(const RemoteSegments& segments, const LogHistory& history) {
+  Offset reached = first_stored_offset(segments, history);
+  for (const RemoteSegment& segment : segments.reaching(reached))
+    if (segment.state == RemoteState::copy_finished && segment.start_offset <= reached) reached = segment.end_offset();
+  return reached < history.local_start ? std::optional(reached) : std::nullopt;
 }
 
 bool awaits_late_writes(const RemoteSegments& segments, const RemoteSegment& segment, std::int64_t settled_ms) {

@@ -27,6 +27,9 @@ struct ExpiryPlan {
 // Returns the bytes that the store has of a log below `uploaded_end`.  Overlapping ranges count once.  Pure.
 std::uint64_t remote_bytes_of(const RemoteSegments& segments, const LogHistory& history, Offset uploaded_end);
 
+// Returns the first offset below the local start that no finished segment has, of any history.  Pure.
+std::optional<Offset> first_unlisted_offset(const RemoteSegments& segments, const LogHistory& history);
+
 // Returns whether the deletion of a segment must wait because its objects could still appear.
 bool awaits_late_writes(const RemoteSegments& segments, const RemoteSegment& segment, std::int64_t settled_ms);
 

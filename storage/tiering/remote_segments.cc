@@ -27,6 +27,8 @@ bool RemoteSegments::apply(const RemoteSegment& record) {
   const Key key{last_offset->second, record.id};
   RemoteSegment& segment = by_end_.at(key);
   if (!is_legal_transition(segment.state, record.state)) return false;
+  if (segment.state == RemoteState::copy_finished && record.state == RemoteState::delete_started)
+    deleted_end_ = std::max(deleted_end_, segment.end_offset());
   segment.state = record.state;
   segment.broker = record.broker;
   segment.event_timestamp_ms = record.event_timestamp_ms;
@@ -42,6 +44,20 @@ bool RemoteSegments::apply(const RemoteSegment& record) {
     last_offsets_.erase(last_offset);
   }
   return true;
+}
+
+std::vector<RemoteSegment> RemoteSegments::to_records() const {
+  using enum RemoteState;
+  std::vector<RemoteSegment> records;
+  const auto add_history = [&](const RemoteSegment& segment) {
+    for (const RemoteState state : {copy_started, copy_finished, delete_started, delete_finished})
+      if (state <= segment.state && (state != copy_finished || !is_unfinished(segment.id)))
+        records.emplace_back(segment).state = state;
+  };
+  if (const Offset last = deleted_end_ + -1; last.value >= 0)
+    add_history({.start_offset = last, .last_offset = last, .epochs = {{Epoch{0}, last}}, .state = delete_finished});
+  for (const RemoteSegment& segment : all()) add_history(segment);
+  return records;
 }
 
 const RemoteSegment* RemoteSegments::find(const Uuid& id) const {

@@ -27,6 +27,11 @@ class RemoteSegments {
   std::size_t size() const { return by_end_.size(); }
   const RemoteSegment* find(const Uuid& id) const;
 
+  // Returns the highest end of a finished segment whose deletion is recorded.
+  Offset deleted_end() const { return deleted_end_; }
+  // Returns records that lead to this state.
+  std::vector<RemoteSegment> to_records() const;
+
   // Returns whether the upload of a segment never finished.  Its objects may still appear in the store.
   bool is_unfinished(const Uuid& id) const { return unfinished_.contains(id); }
   // Returns the number of such segments that are being deleted.
@@ -60,6 +65,7 @@ class RemoteSegments {
   std::unordered_map<Uuid, Offset> last_offsets_;
   std::map<Key, const RemoteSegment*> with_aborts_;
   std::set<Uuid> unfinished_;
+  Offset deleted_end_{0};
   std::int64_t span_max_ = 0;  // No segment has more offsets.
 };
 

@@ -21,7 +21,7 @@ endif()
 
 add_library(simulation INTERFACE)
 target_sources(simulation INTERFACE ${objects})
-target_link_libraries(simulation INTERFACE server_cli_commands Boost::context)
+target_link_libraries(simulation INTERFACE server_cli_commands server_cli_tiered Boost::context)
 add_executable(cluster_simulation)
 target_link_libraries(cluster_simulation PRIVATE simulation)
 

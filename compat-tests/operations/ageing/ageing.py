@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""./dev suites ageing: three nodes with tiered storage and tenants, and a fourth behind a link, go through a year in an hour.
+"""./dev suites ageing: three nodes with tiered storage and tenants, and the source of their link, go through a year in an hour.
 
 The time of day jumps after each round, so retention and expiry have their defaults.  The third node restarts again and again.
-No figure may be more than 10 % higher in the last quarter of the run than in the third.
+No figure may be more than 10 % higher in the last quarter of the run than in the third.  Only __remote_log_metadata may
+grow, because Apache Kafka needs all of it.
 """
 
 import argparse
@@ -37,6 +38,9 @@ SETTINGS = {
     **dict.fromkeys(["offsets.retention.check.interval.ms", "producer.id.expiration.check.interval.ms", "log.cleaner.backoff.ms",
                      "transaction.remove.expired.transaction.cleanup.interval.ms", "muir.tenants.usage.interval.ms"], "2000"),
     "metadata.log.max.record.bytes.between.snapshots": "100000", "log.segment.delete.delay.ms": "0", "muir.shards": "2",
+    "group.consumer.session.timeout.ms": "1000", "group.consumer.min.session.timeout.ms": "1000",
+    "group.consumer.heartbeat.interval.ms": "500", "group.consumer.min.heartbeat.interval.ms": "500",
+    "group.min.session.timeout.ms": "100", "group.initial.rebalance.delay.ms": "0",
     "muir.tiered.orphan.delay.ms": "10000", "max.incremental.fetch.session.cache.slots": "100", "auto.leader.rebalance.enable": "false"}
 
 
@@ -70,7 +74,7 @@ def judge(history: dict[str, list[float]]) -> int:
     for name, values in sorted(history.items()):
         quarters = [statistics.mean(values[len(values) * index // 4:len(values) * (index + 1) // 4] or [0]) for index in range(4)]
         has_grown = quarters[3] > GROWTH_MAX * quarters[2]
-        failures += has_grown
+        failures += has_grown and tiering.METADATA_TOPIC not in name
         print(f"{'GROWS' if has_grown else 'level'} {name:50}", *(f"{one:12,.0f}" for one in quarters))
     return failures
 
@@ -81,24 +85,25 @@ def run(folder: pathlib.Path, rounds: int, stack: contextlib.ExitStack) -> dict[
     shift = mmap.mmap(os.open(folder / "shift", os.O_RDWR), 8)
     cluster = Cluster(folder, tiering.quick_settings(3, 1000) | tiering.file_store(folder / "store"), ["muir"] * 3)
     hosts = [Host(node) for node in cluster.nodes]
-    standby = Broker(folder / "standby", "muir", tiering.quick_settings(1, 1000))
-    for node in *cluster.nodes, standby:
+    source = Broker(folder / "source", "muir", tiering.quick_settings(1, 1000))
+    for node in *cluster.nodes, source:
         node.settings |= SETTINGS | {"muir.admin.listener": str(free_ports(1)[0])}
         node.environment = {**os.environ, "LD_PRELOAD": str(folder / "clock.so"), "CLOCK_SHIFT_FILE": str(folder / "shift")}
     stack.enter_context(cluster)
-    stack.enter_context(standby)
+    stack.enter_context(source)
     history, began = collections.defaultdict(list), time.monotonic()
     for number in range(rounds):
         seconds = number * ROUND_HOURS * 3600
         shift[:] = struct.pack("q", seconds)
-        churn(hosts[0], number, round((time.time() + seconds) * 1000))
+        churn(hosts[0], source.address, number, round((time.time() + seconds) * 1000))
         if number == 0:
-            step(muir_program(), "link", "create", "standby", "-b", standby.address, "--source", cluster.bootstrap)
+            hosts[0].create("moved", "listeners=TWO")
+            step(muir_program(), "link", "create", "move", "-b", cluster.bootstrap, "--source", source.address, "--tenant", "moved")
         if number == RESTART_ROUNDS:  # Bills are kept for more than a year by default.
             with contextlib.closing(Client(cluster.nodes[0].address)) as client:
                 tiering.alter_configs(client, tiering.TOPIC_RESOURCE, "__muir_usage", {"retention.ms": str(7 * DAY_MS)})
         time.sleep(max(began + (number + 1) * ROUND_SECONDS - time.monotonic(), 0))
-        for name, node in ("node 1", cluster.nodes[0]), ("node 2", cluster.nodes[1]), ("standby", standby):
+        for name, node in ("node 1", cluster.nodes[0]), ("node 2", cluster.nodes[1]), ("source", source):
             for what, value in figures_of(node, name):
                 history[what].append(value)
             if number % RESTART_ROUNDS == 0:
@@ -106,7 +111,7 @@ def run(folder: pathlib.Path, rounds: int, stack: contextlib.ExitStack) -> dict[
         if (number + 1) % RESTART_ROUNDS == 0:
             history["node 3: CPU time of a start, ms"].append(restart(cluster, cluster.nodes[2]))
             print(f"day {(number + 1) * ROUND_HOURS // 24}: heap", *(history[what][-1] for what in history if "heap" in what), flush=True)
-    step(muir_program(), "link", "status", "standby", "-b", standby.address, "--wait")
+    step(muir_program(), "link", "status", "move", "-b", cluster.bootstrap, "--wait")
     return history
 
 

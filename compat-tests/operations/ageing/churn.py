@@ -24,9 +24,9 @@ def abandon_groups(topic: Topic, name: str) -> None:
 
     coordinator(name).must("OffsetCommit", 8, group_id=name,
                            topics=[{"name": topic.name, "partitions": [{"partition_index": 0, "committed_offset": 1}]}])
-    coordinator(name).must("JoinGroup", 3, group_id=name, session_timeout_ms=3000, rebalance_timeout_ms=3000, protocol_type="churn",
+    coordinator(name).must("JoinGroup", 3, group_id=name, session_timeout_ms=1000, rebalance_timeout_ms=1000, protocol_type="churn",
                            protocols=[{"name": "first", "metadata": bytes(200)}])
-    coordinator(f"new-{name}").must("ConsumerGroupHeartbeat", 1, group_id=f"new-{name}", member_id=name, rebalance_timeout_ms=3000,
+    coordinator(f"new-{name}").must("ConsumerGroupHeartbeat", 1, group_id=f"new-{name}", member_id=name, rebalance_timeout_ms=1000,
                                     subscribed_topic_names=[topic.name], topic_partitions=[])
     topic.fetch(topic.offset(-2), session_epoch=0)
 
@@ -52,15 +52,18 @@ def churn_tenant(host: Host, number: int, now_ms: int) -> None:
     host.tenant("delete", name, "--yes")
 
 
-def churn(host: Host, number: int, now_ms: int) -> None:
+def churn(host: Host, source: str, number: int, now_ms: int) -> None:
     with contextlib.ExitStack() as stack:
-        def topic(name: str) -> Topic:
-            return stack.enter_context(contextlib.closing(Topic(host.broker.address, name)))
+        def topic(name: str, address: str = host.broker.address) -> Topic:
+            return stack.enter_context(contextlib.closing(Topic(address, name)))
 
         for name, settings in LASTING.items():
             use(topic(name) if number else topic(name).create(settings, PLACED), number, now_ms)
         use(topic(f"brief-{number:05}").create(list(LASTING.values())[number % len(LASTING)], PLACED), number, now_ms)
+        use(topic("linked", source) if number else topic("linked", source).create(PLAIN, [[1], [1]]), number, now_ms)
+        use(topic(f"brief-{number:05}", source).create(PLAIN, [[1], [1]]), number, now_ms)
         if number >= TOPIC_ROUNDS:
+            topic(f"brief-{number - TOPIC_ROUNDS:05}", source).delete()
             topic(f"brief-{number - TOPIC_ROUNDS:05}").delete()
         for client in range(10):
             stack.enter_context(contextlib.closing(Client(host.broker.address, f"client-{number}-{client}"))).must("Metadata", topics=[])

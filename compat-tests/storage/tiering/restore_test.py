@@ -40,6 +40,15 @@ class RestoreCase(TieredCase):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout
 
+    def tiered(self, verb: str, node: Broker, *options: str, status: int = 0) -> str:
+        """Runs a command for the node's running cluster."""
+        done = run_tiered(verb, node, "-b", node.address, *options)
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return " ".join((done.stdout + done.stderr).split())
+
+    def take_over(self, node: Broker) -> None:
+        self.tiered("take-over", node, "--execute", "--force")
+
     def assert_rejected(self, node: Broker, reason: str, *options: str) -> None:
         done = run_tiered("restore", node, "--execute", *options)
         self.assertEqual(done.returncode, 1)
@@ -82,6 +91,7 @@ class Clusters(RestoreCase):
         self.assertEqual(events.admin.must("Metadata", topics=[{"name": "events"}]).topics[0].topic_id, old_id)
         self.assertEqual([events.fetch_records(offset, partition_max_bytes=1).records for offset in range(0, 80, 5)], batches)
         self.assertEqual(events.offset(earlier + 30), 30)
+        self.take_over(cluster.nodes[0])
         events.configure(tiering.TIERED_TOPIC | tiering.SMALL_SEGMENTS)
         for partition, (start, end) in enumerate([(0, 80), (0, 0), (25, 80)]):
             events.verify(start, end, partition)
@@ -129,6 +139,7 @@ class OneNode(RestoreCase):
         again = Transaction(topic, "undecided").send()
         self.assertGreater(again.producer_id, undecided.producer_id)
         again.end(True)
+        self.take_over(node)
         topic.configure(tiering.SMALL_SEGMENTS)
         topic.fill(1)
         topic.wait_for(LATEST_TIERED, 63)
@@ -150,6 +161,7 @@ class OneNode(RestoreCase):
         self.topic().create().fill_store(6)
         self.topic("other").create().fill_store(2)
         node = self.replace_by_one_node({"log.retention.ms": "1"})
+        shutil.rmtree(self.root / "muir-clusters")  # As an earlier release leaves the store.
 
         files = objects_in(node.directory)
         self.assertRegex(run_tiered("restore", node).stdout,
@@ -167,6 +179,7 @@ class OneNode(RestoreCase):
         self.assert_rejected(node, "already has data", "--accept-loss")
         for _ in range(2):
             with node:
+                self.take_over(node)
                 self.topic().verify(60, 100)
                 let_tasks_run()
                 self.assertNotIn("other", muir("topic", "list", "-b", node.address).stdout)

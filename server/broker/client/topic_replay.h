@@ -40,6 +40,11 @@ class TopicReplay {
   // none.  One call at a time.
   Task<CallResult<>> catch_up(ClusterClient& client, Offset end_min, std::chrono::milliseconds wait);
   void restart();
+  // The table already has the records of this topic below `end`.
+  void resume(const Uuid& topic_id, Offset end) {
+    topic_id_ = topic_id;
+    end_ = end;
+  }
 
   const NamedPartition& partition() const { return partition_; }
   Offset end() const { return end_; }  // The table has all records below it.

@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "server/kraft/channel/system_topic_creation.h"
+#include "storage/log/state_records.h"
+#include "storage/stores/file_store.h"
 #include "storage/tiering/remote_records.h"
 #include "wire/record/batch_builder.h"
 
@@ -10,6 +12,18 @@ namespace muir::server {
 namespace {
 
 constexpr std::chrono::milliseconds kMetadataCommitTimeout{10'000};
+
+constexpr std::int64_t kCheckpointRecordsMin = 100;
+
+std::string checkpoint_name(PartitionId place) { return "muir-remote-segments-" + std::to_string(place.value); }
+
+bool has_value_at(ByteView batches, Offset offset, std::string_view value) {
+  constexpr std::size_t kBatchBytesMax = 16 << 20;
+  storage::StateRecords records(batches, kBatchBytesMax);
+  while (const wire::RecordView* const record = records.next())
+    if (record->offset == offset) return as_text(record->value.value_or(ByteView())) == value;
+  return false;
+}
 
 std::int64_t steady_ms_of(Instant time) { return time.time_since_epoch() / std::chrono::milliseconds{1}; }
 
@@ -32,7 +46,22 @@ Result<OwnedBytes> batch_of(const storage::RemotePartition& partition,
 }  // namespace
 
 RemoteMetadata::RemoteMetadata(TieringContext& context, const NodeDialer& dialer)
-    : context_(context), client_(context.make_client(dialer)) {}
+    : context_(context),
+      as_broker_(context.make_client(dialer)),
+      as_manager_(context.make_client(context.broker.metadata_dialer.value_or(dialer), true)),
+      files_(storage::open_file_store(context.settings.local_folder)) {}
+
+void RemoteMetadata::close() {
+  as_broker_.close();
+  as_manager_.close();
+}
+
+// Either principal may be the one that has the permissions.
+void RemoteMetadata::note_failure(const CallError& error, const InternalClient* used) {
+  const bool is_denied = error.code == wire::ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+  if (used == &as_manager_ && (is_denied || !error.has_response())) client_ = &as_broker_;
+  if (used == &as_broker_ && is_denied && context_.broker.metadata_dialer) client_ = &as_manager_;
+}
 
 // A table without some of its segments would raise log starts, so it needs the true end.
 RemoteMetadata::Table::Table(RemoteMetadata& metadata, PartitionId place)
@@ -108,18 +137,100 @@ Task<bool> RemoteMetadata::catch_up(PartitionId place, Instant since, Offset end
     co_return true;
   if (table.last_failure_ended > since) co_return false;
   const Instant began = context_.now();
-  const auto read = co_await table.replay.catch_up(client_, end_min, std::chrono::milliseconds{0});
+  InternalClient* const client = client_;
+  CallResult<> read;
+  if (!table.has_tried_checkpoint) read = co_await load_checkpoint(table);
+  if (read) read = co_await table.replay.catch_up(*client, end_min, std::chrono::milliseconds{0});
   if (!read) {
+    note_failure(read.error(), client);
     table.last_failure_ended = context_.now();
     warn("Failed to read the remote log metadata", place, read.error().message);
     co_return false;
   }
   clear_metadata_trouble(place);
   table.last_success_began = began;
+  if (table.records_until_checkpoint < 0)
+    context_.tasks.spawn("checkpoint of remote segments", store_checkpoint(table));
   co_return true;
 }
 
+// A checkpoint counts only if the topic still has its last record.
+Task<CallResult<>> RemoteMetadata::load_checkpoint(Table& table) {
+  const NamedPartition& partition = table.replay.partition();
+  const auto load = [&] { return StateEntries::load(*files_, checkpoint_name(partition.index)); };
+  const auto stored = co_await pool_.run(load);
+  table.records_until_checkpoint = kCheckpointRecordsMin;
+  const Uuid topic_id = client_->leader_of(partition).topic_id;
+  if (stored && stored->text("topic.id") == topic_id.to_string() && stored->number("end") > 0) {
+    const Offset end{stored->number("end")};
+    const auto latest = co_await client_->list_offset(partition, -1);
+    if (!latest) co_return latest.error();
+    const auto last = co_await client_->fetch(partition, end + -1, std::chrono::milliseconds{0});
+    if (!last && last.error().code != wire::ErrorCode::OFFSET_OUT_OF_RANGE) co_return last.error();
+    if (last && has_value_at(last->batches, end + -1, stored->text("last"))) {
+      TurnBudget budget;
+      for (const auto& entry : *stored) {
+        if (budget.is_spent(2)) co_await budget.next();
+        if (entry.first.empty()) std::ignore = table.apply({}, as_bytes(entry.second));
+      }
+      table.replay.resume(topic_id, end);
+      table.records_until_checkpoint = kCheckpointRecordsMin + std::ssize(*stored);
+    }
+  }
+  table.has_tried_checkpoint = true;
+  co_return CallResult<>();
+}
+
+Task<void> RemoteMetadata::store_checkpoint(Table& table) {
+  table.records_until_checkpoint = INT64_MAX;
+  const auto turn = co_await table.reads.turn();
+  const PartitionId place = table.replay.partition().index;
+  StateEntries stored;
+  if (loaded_table(place) != nullptr) {
+    std::erase_if(table.entries, [this](const auto& one) {
+      return one.second.segments.empty() && context_.image().topics.find(one.first.topic_id) == nullptr;
+    });
+    stored.emplace_back("topic.id", topic()->id.to_string());
+    stored.emplace_back("end", std::to_string(table.replay.end().value));
+    stored.emplace_back("last", table.last_value);
+    // Only the holder of the turn changes the table.
+    const auto write = [&] {
+      for (const auto& [key, entry] : table.entries)
+        for (const storage::RemoteSegment& record : entry.segments.to_records())
+          stored.emplace_back(
+              "", as_text(storage::encode_remote_record({{entry.topic, key.topic_id, key.partition}, record})));
+      std::ignore = files_->remove(checkpoint_name(place) + ".part");
+      std::ignore = stored.store(*files_, checkpoint_name(place));  // Without it the next start reads more.
+    };
+    co_await pool_.run_paid(write);
+  }
+  table.records_until_checkpoint = kCheckpointRecordsMin + std::ssize(stored);
+}
+
+Task<std::optional<std::vector<storage::RemoteRecord>>> RemoteMetadata::some_newest_segments() {
+  constexpr std::size_t kSegmentsMax = 16;
+  std::vector<storage::RemoteRecord> newest;
+  bool has_read_all = topic() != nullptr;
+  const auto count = has_read_all ? static_cast<std::int32_t>(topic()->partitions.size()) : 0;
+  for (PartitionId place{0}; place.value < count && newest.size() < kSegmentsMax; ++place.value) {
+    const bool is_read = co_await catch_up(place, context_.now());
+    has_read_all &= is_read;
+    if (!is_read) continue;
+    for (const auto& [key, entry] : tables_.at(place).entries) {
+      const storage::RemoteSegment* last = nullptr;
+      for (const storage::RemoteSegment& segment : entry.segments.all())
+        if (segment.state == storage::RemoteState::copy_finished) last = &segment;
+      if (last != nullptr) newest.push_back({{entry.topic, key.topic_id, key.partition}, *last});
+      if (newest.size() == kSegmentsMax) break;
+    }
+  }
+  if (newest.empty() && !has_read_all) co_return std::nullopt;
+  co_return newest;
+}
+
 CallResult<> RemoteMetadata::Table::apply(std::string_view /*key*/, std::optional<ByteView> value) {
+  --records_until_checkpoint;
+  last_value = as_text(value.value_or(ByteView()));
   auto record = storage::decode_remote_record(value.value_or(ByteView()));
   if (!record) {
     owner.warn("Skipped a record of the remote log metadata", replay.partition().index, "unknown format");
@@ -129,7 +240,7 @@ CallResult<> RemoteMetadata::Table::apply(std::string_view /*key*/, std::optiona
   if (entry->second.segments.empty()) entry->second.topic = std::move(record->partition.topic);
   record->segment.event_timestamp_ms = steady_ms_of(owner.context_.now());
   entry->second.segments.apply(record->segment);
-  if (entry->second.segments.empty()) entries.erase(entry);
+  if (entry->second.segments.empty() && entry->second.segments.deleted_end() == Offset{0}) entries.erase(entry);
   return {};
 }
 
@@ -146,8 +257,10 @@ Task<bool> RemoteMetadata::write(storage::RemotePartition partition, std::vector
   if (!batch || !place || context_.is_stopping) co_return false;
   const NamedPartition destination{std::string(storage::kRemoteLogMetadataTopic), *place};
   const Instant began = context_.now();
-  const auto end = co_await client_.produce(destination, *batch, kMetadataCommitTimeout);
+  InternalClient* const client = client_;
+  const auto end = co_await client->produce(destination, *batch, kMetadataCommitTimeout);
   if (end) co_return co_await catch_up(*place, began, *end);
+  note_failure(end.error(), client);
   warn("Failed to write the remote log metadata", *place, end.error().message);
   co_return false;
 }
@@ -166,7 +279,7 @@ std::vector<storage::RemotePartition> RemoteMetadata::without_topic(PartitionId 
   const Table* const table = loaded_table(metadata_partition);
   if (table == nullptr) return found;
   for (const auto& [key, entry] : table->entries)
-    if (context_.image().topics.find(key.topic_id) == nullptr)
+    if (!entry.segments.empty() && context_.image().topics.find(key.topic_id) == nullptr)
       found.push_back({entry.topic, key.topic_id, key.partition});
   return found;
 }

@@ -8,12 +8,13 @@
 
 #include "server/broker/client/topic_replay.h"
 #include "server/broker/tiering/tiering_context.h"
+#include "storage/tiering/remote_records.h"
 #include "storage/tiering/remote_segments.h"
 
 namespace muir::server {
 
 // Reads and writes __remote_log_metadata, and keeps the segments of the partitions that it has read.  It reads only on
-// demand, and logs its failures.
+// demand, and logs its failures.  A file has a checkpoint of each partition, so a start skips expired segments.
 // Owner: the Tiering, on the first shard.
 class RemoteMetadata {
  public:
@@ -45,8 +46,11 @@ class RemoteMetadata {
   // Returns the partitions with segments in one of them whose topic is not in the image.
   std::vector<storage::RemotePartition> without_topic(PartitionId metadata_partition) const;
 
+  // Returns the newest finished segment of some partitions.  Fails if there is none, and a part cannot be read.
+  Task<std::optional<std::vector<storage::RemoteRecord>>> some_newest_segments();
+
   // Fails the requests to other brokers, also later ones.
-  void close() { client_.close(); }
+  void close();
 
  private:
   struct Entry {
@@ -66,15 +70,25 @@ class RemoteMetadata {
     storage::AppendQueue reads;
     std::optional<Instant> last_success_began;
     std::optional<Instant> last_failure_ended;
+    bool has_tried_checkpoint = false;
+    std::int64_t records_until_checkpoint = 0;
+    std::string last_value;
   };
 
+  Task<CallResult<>> load_checkpoint(Table& table);
+  Task<void> store_checkpoint(Table& table);
+  void note_failure(const CallError& error, const InternalClient* used);
   const TopicImage* topic() const;
   std::optional<PartitionId> place_of(const PartitionKey& key) const;
   const Table* loaded_table(PartitionId place) const;
   void warn(std::string_view event, PartitionId metadata_partition, std::string_view error);
 
   TieringContext& context_;
-  InternalClient client_;
+  InternalClient as_broker_;
+  InternalClient as_manager_;  // On remote.log.metadata.manager.listener.name.
+  InternalClient* client_ = &as_broker_;
+  const std::shared_ptr<storage::ObjectStore> files_;
+  Pool pool_{1};
   std::map<PartitionId, Table> tables_;
   const storage::RemoteSegments no_segments_;
 };

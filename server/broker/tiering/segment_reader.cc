@@ -36,7 +36,9 @@ Result<SegmentReader::Located> SegmentReader::locate(ReplicaView& view, Offset o
   if (segments == nullptr) return ReplicaErrc::replica_not_available;
   storage::complete_epochs(*segments, view.history);
   auto piece = storage::piece_at(*segments, view.history, offset);
-  if (!piece) return ReplicaErrc::offset_out_of_range;
+  // A consumer would skip records whose metadata can be rebuilt.
+  if (!piece)
+    return offset < segments->deleted_end() ? ReplicaErrc::offset_out_of_range : ReplicaErrc::kafka_storage_error;
   Located located{{view.partition, *piece->segment, {}},
                   {.from = offset, .upper_bound = piece->end, .cipher = view.cipher}};
   auto& following = located.range.following;

@@ -157,7 +157,8 @@ Task<bool> SegmentRemover::remove_objects(storage::RemotePartition partition, st
   storage::StoreResult<> removed;
   const auto call_store = [&] {
     const Troubles::Attempt attempt(Job::tiered_deletion, subject_of(address.partition));
-    removed = context_.broker.store->remove(address);
+    removed = context_.broker.owned->check_owner();
+    if (removed) removed = context_.broker.store->remove(address);
   };
   co_await context_.transfer(pool_, owner, call_store);
   if (removed) troubles().clear(Job::tiered_deletion, subject_of(address.partition));

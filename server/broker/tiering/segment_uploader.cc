@@ -109,6 +109,22 @@ Task<bool> SegmentUploader::upload_next(TieredReplica& replica, TransferOwner ow
   co_return is_uploaded;
 }
 
+// After a failure a small object goes first, so that an outage does not use up the space for the metadata.
+Task<bool> SegmentUploader::can_write(const TieredReplica& replica, TransferOwner owner) {
+  OwnedStore& store = *context_.broker.owned;
+  storage::StoreResult<> checked;
+  const auto check = [&] {
+    const Troubles::Attempt attempt(Job::tiered_upload, subject_of(replica.partition));
+    const auto claim = replica.repeats_upload ? store.claim() : std::nullopt;
+    checked = claim ? StateEntries().store(store, claim->folder(store.unchecked()) + "probe") : store.check_owner();
+  };
+  co_await context_.transfer(pool_, std::move(owner), check);
+  if (checked || !replica.is_leader) co_return replica.is_leader.load();
+  context_.count(replica.partition.topic, &TieringCounts::copy_errors);
+  context_.warn(Job::tiered_upload, "Failed to upload a segment", replica.partition, checked.error().message);
+  co_return false;
+}
+
 // Runs on the thread of the upload.
 bool SegmentUploader::admit(const TieredReplica& replica, std::size_t bytes) {
   constexpr std::chrono::milliseconds kQuotaCheckInterval{50};
@@ -125,6 +141,8 @@ bool SegmentUploader::admit(const TieredReplica& replica, std::size_t bytes) {
 Task<bool> SegmentUploader::upload(TieredReplica& replica, TransferOwner owner, storage::SegmentAddress address,
                                    storage::SegmentUpload content) {
   const std::string& topic = replica.partition.topic;
+  const bool is_writable = co_await can_write(replica, owner);
+  if (!is_writable) co_return false;
   replica.running_upload = address.segment.id;
   const std::vector<storage::RemoteSegment> started(1, address.segment);
   const bool is_started = co_await metadata_.write(address.partition, started, storage::RemoteState::copy_started);

@@ -27,6 +27,7 @@ class SegmentUploader {
   Task<bool> upload_next(TieredReplica& replica, TransferOwner owner);
   Task<bool> upload(TieredReplica& replica, TransferOwner owner, storage::SegmentAddress address,
                     storage::SegmentUpload content);
+  Task<bool> can_write(const TieredReplica& replica, TransferOwner owner);
   Task<bool> finish(storage::SegmentAddress address);
   bool admit(const TieredReplica& replica, std::size_t bytes);
   void start_next();

@@ -17,6 +17,9 @@ Task<Result<void>> tell_log(Partition& partition, ReplicaView& view, TieringLeve
     co_return ReplicaErrc::not_leader_or_follower;
   if (has_more_epochs) tiering.restore_epochs(view.history.epochs);
   tiering.set_uploaded_end(view.uploaded_end);
+  tiering.note_seen_in_store(tiering.local_start_offset());
+  view.seen_end = tiering.seen_end();
+  view.freeable_end = tiering.freeable_end();
   if (tiering.remote_bytes() != levels.remote_bytes || tiering.remote_segment_count() != levels.remote_segments) {
     tiering.set_remote_size(levels.remote_bytes, levels.remote_segments);
     partition.log_moved();

@@ -26,6 +26,8 @@ struct ReplicaView {
 
   // Only TieredReplica::update() sets these.
   Offset uploaded_end{0};
+  Offset seen_end{0};  // The segments between these two wait for StoreWatch::free_segments().
+  Offset freeable_end{0};
   storage::UploadBacklog backlog;
   std::optional<std::uint32_t> next_upload_bytes;
 };
@@ -44,6 +46,8 @@ struct TieredReplica {
   bool is_updating = false;
   bool is_uploading = false;
   bool is_expiring = false;
+  bool is_freeing = false;
+  bool lacks_objects = false;
   bool repeats_upload = false;  // The last one has failed.  Its tenant has paid for that one.
   Uuid running_upload;
   TieringLevels levels;

@@ -31,7 +31,8 @@ Task<bool> add_local_aborts(Partition& partition, StoredRecords& stored) {
 Tiering::Tiering(TieringDependencies dependencies, TieringSettings settings, const NodeDialer& dialer)
     : context_(std::move(dependencies), std::move(settings)),
       metadata_(context_, dialer),
-      rebuilder_(context_, metadata_, dialer) {}
+      rebuilder_(context_, metadata_, dialer),
+      state_(context_, dialer) {}
 
 void Tiering::reconfigure(const BrokerConfig& config) {
   if (auto settings = TieringSettings::from(config)) context_.settings = std::move(*settings);
@@ -47,9 +48,11 @@ void Tiering::stop() {
   context_.pauses.stop();
   metadata_.close();
   rebuilder_.close();
+  state_.close();
 }
 
 Task<void> Tiering::apply(MetadataImagePtr image, const MetadataChanges& changes) {
+  context_.broker.owned->set_claim(StoreClaim::of(*image));
   std::vector<Uuid> changed(changes.changed_topics.begin(), changes.changed_topics.end());
   for (const auto& [id, name] : changes.deleted_topics) changed.push_back(id);
   for (const ConfigResource& resource : changes.configs) {
@@ -75,7 +78,7 @@ void Tiering::follow_topic(const MetadataImage& image, const Uuid& topic_id) {
     sweeper_.note_deletion(topic_id);
     for (const auto& [index, replica] : topics_.at(topic_id)) {
       if (replica->is_leader.exchange(false)) sweeper_.note_last_leader(replica->partition);
-      troubles().clear(Job::tiered_upload, subject_of(replica->partition));
+      for (const Job job : {Job::tiered_upload, Job::tiered_gap}) troubles().clear(job, subject_of(replica->partition));
     }
     topics_.erase(topic_id);
     return;
@@ -110,7 +113,9 @@ Task<void> Tiering::begin_round() {
   std::erase_if(context_.figures.counts, [this](const auto& entry) {
     return context_.image().topics.find(StoredTopicView(entry.first)) == nullptr;
   });
-  sweeper_.begin_round(began);
+  context_.tasks.spawn("check the owner of the store", watch_.check_owner());
+  context_.tasks.spawn("upload the state", state_.upload_if_due());
+  if (context_.is_owner) sweeper_.begin_round(began);
   std::vector<ReplicaPtr> all;
   for (const auto& [id, replicas] : topics_)
     for (const auto& [index, replica] : replicas) all.push_back(replica);
@@ -134,10 +139,27 @@ Task<void> Tiering::tend(ReplicaPtr replica, Instant began) {
   co_await YieldToLoop();  // Many replicas may have waited for the same read.
   auto view = co_await replica->update(context_, metadata_, true);
   replica->is_updating = false;
-  if (!is_read || !view || !view->is_leader || context_.is_stopping) co_return;
-  if (!view->next_upload_bytes) troubles().clear(Job::tiered_upload, subject_of(replica->partition));
+  if (!is_read || !view || context_.is_stopping) co_return;
+  report_gap(*replica, *view);
+  if (view->seen_end < view->freeable_end && !replica->is_freeing)
+    context_.tasks.spawn("free local segments", watch_.free_segments(replica, *view));
+  if (!view->next_upload_bytes || !context_.is_owner)
+    troubles().clear(Job::tiered_upload, subject_of(replica->partition));
+  if (!view->is_leader || !context_.is_owner) co_return;
   if (view->next_upload_bytes && !replica->is_uploading) context_.tasks.spawn("upload", uploader_.run(replica));
   co_await remover_.expire(replica, std::move(*view));
+}
+
+void Tiering::report_gap(const TieredReplica& replica, const ReplicaView& view) {
+  const storage::RemoteSegments* const segments = metadata_.segments_of(key_of(view.partition));
+  const auto gap =
+      segments != nullptr && view.is_leader ? storage::first_unlisted_offset(*segments, view.history) : std::nullopt;
+  if (gap) {
+    context_.warn(Job::tiered_gap, "The remote log metadata lacks segments", view.partition,
+                  "__remote_log_metadata has no segment with offset " + std::to_string(gap->value));
+  } else if (!replica.lacks_objects || view.freeable_end <= view.seen_end) {
+    troubles().clear(Job::tiered_gap, subject_of(view.partition));
+  }
 }
 
 TieringFigures Tiering::figures() const {

@@ -7,6 +7,8 @@
 #include "server/broker/tiering/orphan_sweeper.h"
 #include "server/broker/tiering/remote_fetches.h"
 #include "server/broker/tiering/segment_uploader.h"
+#include "server/broker/tiering/state_uploader.h"
+#include "server/broker/tiering/store_watch.h"
 #include "server/metadata/metadata_subscriber.h"
 #include "server/replica/partitions/remote_logs.h"
 
@@ -43,6 +45,7 @@ class Tiering final : public RemoteLogs, public MetadataSubscriber {
   Task<void> run_rounds();
   Task<void> begin_round();
   Task<void> tend(ReplicaPtr replica, Instant began);
+  void report_gap(const TieredReplica& replica, const ReplicaView& view);
 
   TieringContext context_;
   RemoteMetadata metadata_;
@@ -51,6 +54,8 @@ class Tiering final : public RemoteLogs, public MetadataSubscriber {
   OrphanSweeper sweeper_{context_, metadata_, remover_};
   RemoteFetches fetches_{context_, metadata_};
   FollowerRebuilder rebuilder_;
+  StoreWatch watch_{context_, metadata_};
+  StateUploader state_;
   std::map<Uuid, std::map<PartitionId, ReplicaPtr>> topics_;  // Each topic that may have remote segments.
 };
 

@@ -17,12 +17,13 @@ const MetadataImage& TieringContext::image() const {
   return broker.publisher.published() ? *broker.publisher.published() : kEmpty;
 }
 
-InternalClient TieringContext::make_client(const NodeDialer& dialer) const {
-  const InternalClient::Settings client{.self = settings.self,
-                                        .listener = settings.listener,
-                                        .image = [this] { return broker.publisher.published(); },
-                                        .timeout = std::chrono::seconds{15},
-                                        .checks_leader_epoch = true};
+InternalClient TieringContext::make_client(const NodeDialer& dialer, bool uses_metadata_listener) const {
+  const InternalClient::Settings client{
+      .self = settings.self,
+      .listener = uses_metadata_listener ? settings.metadata_listener : settings.listener,
+      .image = [this] { return broker.publisher.published(); },
+      .timeout = std::chrono::seconds{15},
+      .checks_leader_epoch = true};
   return {broker.replicas, dialer, client};
 }
 

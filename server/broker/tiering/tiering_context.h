@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "server/broker/client/internal_client.h"
+#include "server/broker/tiering/owned_store.h"
 #include "server/broker/tiering/tiering_figures.h"
 #include "server/broker/tiering/tiering_settings.h"
 #include "server/kraft/channel/controller_channel.h"
@@ -20,6 +21,7 @@
 
 namespace muir::server {
 
+class CoordinatorPartitions;
 class SharedKeys;
 
 // The tenant whose share of threads and caches a transfer uses.  Empty for other topics.
@@ -34,8 +36,11 @@ struct TieringDependencies {
   const MetadataPublisher& publisher;
   ControllerChannel& controller;
   std::shared_ptr<storage::SegmentStore> store;
-  SharedKeys* shared_keys = nullptr;         // Null without encryption at rest.
-  std::function<Task<bool>()> pass_barrier;  // See MetadataLease.
+  std::shared_ptr<OwnedStore> owned;
+  const CoordinatorPartitions* groups = nullptr;
+  std::optional<NodeDialer> metadata_dialer;  // For remote.log.metadata.manager.listener.name.
+  SharedKeys* shared_keys = nullptr;          // Null without encryption at rest.
+  std::function<Task<bool>()> pass_barrier;   // See MetadataLease.
   std::function<Task<void>()> write_log_starts;
   std::function<TransferOwner(const std::string& topic)> owner_of;
   // Called once for each attempt.  False postpones the upload to the next round.
@@ -50,7 +55,7 @@ struct TieringContext {
   Instant now() const { return shard.clock().now(); }
   std::int64_t wall_ms() const { return shard.clock().wall_ms(); }
   const MetadataImage& image() const;  // The partitions have applied it.  Valid until the caller suspends.
-  InternalClient make_client(const NodeDialer& dialer) const;
+  InternalClient make_client(const NodeDialer& dialer, bool uses_metadata_listener = false) const;
 
   void count(const std::string& topic, std::uint64_t TieringCounts::* counter, std::uint64_t amount = 1);
   // Logs a failure, unless there are too many, and reports it as a trouble of `job`.
@@ -67,6 +72,7 @@ struct TieringContext {
   TaskGroup& tasks = shard.tasks();
   TieringFigures figures;  // Without the levels.
   LogRateLimiter warnings;
+  bool is_owner = false;  // As the store has said last.
   std::atomic<bool> is_stopping{false};
 };
 

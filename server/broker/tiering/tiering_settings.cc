@@ -6,6 +6,9 @@
 #include <fmt/format.h>
 
 #include "server/config/config_text.h"
+#include "server/config/topic_config.h"
+#include "server/transport/client_tls.h"
+#include "server/transport/tokens/token_login.h"
 #include "wire/base/java_integer.h"
 
 namespace muir::server {
@@ -51,6 +54,12 @@ ConfigResult<TieringSettings> TieringSettings::from(const BrokerConfig& config) 
   TieringSettings settings;
   settings.self = config.node_id;
   settings.listener = config.inter_broker_listener_name;
+  settings.metadata_listener = to_upper(config.value("remote.log.metadata.manager.listener.name").value_or(""));
+  settings.local_folder = config.metadata_log_dir;
+  settings.secrets_key_file = config.value("muir.tiered.secrets.key.file").value_or("");
+  const TopicConfig defaults = TopicConfig::resolve({}, config);
+  settings.default_retention_ms = defaults.retention_ms.count();
+  settings.default_retention_bytes = defaults.retention_bytes;
   settings.task_interval = time("remote.log.manager.task.interval.ms");
   settings.retry_backoff = time("remote.log.manager.task.retry.backoff.ms");
   settings.fetch_wait_max = time("remote.fetch.max.wait.ms");
@@ -66,6 +75,40 @@ ConfigResult<TieringSettings> TieringSettings::from(const BrokerConfig& config) 
   settings.new_replicas_skip_uploaded = config.value("follower.fetch.last.tiered.offset.enable") == "true";
   if (auto read = read_metadata_topic(config, settings); !read) return read.error();
   return settings;
+}
+
+ConfigResult<std::shared_ptr<const NodeSecurity>> load_metadata_security(const BrokerConfig& config) {
+  constexpr const char* kListener = "remote.log.metadata.manager.listener.name";
+  if (!config.value(kListener)) return std::shared_ptr<const NodeSecurity>();
+  const std::string name = to_upper(*config.value(kListener));
+  const auto listener = std::ranges::find(config.listeners, name, &Endpoint::listener_name);
+  if (listener == config.listeners.end()) return invalid_value(kListener, name, "The broker has no such listener");
+  const std::string prefix = *config.value("remote.log.metadata.manager.impl.prefix") + "remote.log.metadata.";
+  const auto keys_of = [&](const char* client) {
+    ConfigMap keys;
+    for (const std::string& start : {prefix + "common.client.", prefix + client})
+      for (const auto& [key, value] : config.given())
+        if (key.starts_with(start + "ssl.") || key.starts_with(start + "sasl.")) keys[key.substr(start.size())] = value;
+    return keys;
+  };
+  const ConfigMap keys = keys_of("producer.");
+  if (keys != keys_of("consumer."))
+    return invalid_config(
+        fmt::format("The producer and the consumer under {} must have the same TLS and SASL settings", prefix));
+  if (keys.empty() && name == config.inter_broker_listener_name) return std::shared_ptr<const NodeSecurity>();
+  NodeSecuritySettings security = read_client_tls(keys, speaks_tls(listener->security_protocol));
+  if (speaks_sasl(listener->security_protocol)) {
+    auto login = load_client_login(keys, {"KafkaClient"});
+    if (!login)
+      return invalid_config(
+          fmt::format("The login under {}common.client. is invalid: {}", prefix, login.error().message));
+    security.login = std::move(*login);
+  }
+  auto loaded = NodeSecurity::load(security);
+  if (!loaded)
+    return invalid_config(
+        fmt::format("The keys under {}common.client.ssl. are invalid: {}", prefix, loaded.error().message));
+  return std::move(*loaded);
 }
 
 }  // namespace muir::server

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "server/config/broker_config.h"
+#include "server/transport/node_security.h"
 
 namespace muir::server {
 
@@ -17,8 +18,15 @@ struct TieringSettings {
   // Returns for how long a write that was given up may still reach the store.
   std::chrono::milliseconds late_write_time() const { return 10 * task_interval; }
 
+  std::chrono::milliseconds state_interval() const { return 10 * task_interval; }  // See StateUploader.
+
   NodeId self;
   std::string listener;
+  std::string metadata_listener;  // remote.log.metadata.manager.listener.name
+  std::string local_folder;       // metadata.log.dir
+  std::string secrets_key_file;
+  std::int64_t default_retention_ms = -1;
+  std::int64_t default_retention_bytes = -1;
   std::chrono::milliseconds task_interval{};
   std::chrono::milliseconds retry_backoff{};
   std::chrono::milliseconds fetch_wait_max{};
@@ -39,5 +47,8 @@ struct TieringSettings {
   std::int64_t topic_min_isr = 2;
   std::int64_t topic_retention_ms = -1;
 };
+
+// Returns the TLS settings and the login of Kafka's metadata manager, or null if it has no listener.  Blocks.
+ConfigResult<std::shared_ptr<const NodeSecurity>> load_metadata_security(const BrokerConfig& config);
 
 }  // namespace muir::server

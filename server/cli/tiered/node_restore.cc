@@ -12,6 +12,7 @@
 #include "server/config/config_text.h"
 #include "server/kraft/quorum/bootstrap_checkpoint.h"
 #include "server/kraft/quorum/credential_files.h"
+#include "server/metadata/metadata_changes.h"
 #include "server/metadata/record_frame.h"
 #include "server/process/storage_directories.h"
 #include "storage/disk/posix_disk.h"
@@ -84,7 +85,16 @@ class FreshNode {
       done = write_restored_logs(disk_, config_.log_dirs, plan, layout,
                                  [&line](std::string_view text) { line.set(text); });
     }
-    std::ranges::move(restored_metadata_records(plan, layout, config_), std::back_inserter(bootstrap_));
+    MetadataImage formatted;
+    MetadataChanges changes;
+    for (const OwnedBytes& frame : bootstrap_) std::ignore = formatted.apply(frame, changes);
+    // The users of `muir format --add-scram` come last, because the new nodes may authenticate as them.
+    const auto users = std::ranges::stable_partition(bootstrap_, [](const OwnedBytes& frame) {
+      const auto head = read_record_head(frame);
+      return !head || head->type != MetadataRecordType::USER_SCRAM_CREDENTIAL_RECORD;
+    });
+    const auto records = restored_metadata_records(plan, layout, config_, formatted.features);
+    bootstrap_.insert(users.begin(), records.begin(), records.end());
     if (done)
       done = write_bootstrap_checkpoint(disk_, config_.metadata_log_dir, bootstrap_, system_clock().wall_ms())
                  .run_inline();
@@ -146,9 +156,9 @@ void print_restore_plan(const RestorePlan& plan) {
   std::fflush(stdout);
 }
 
-storage::StoreResult<RestorePlan> plan_with_progress(const TieredStore& store, const RestoreOptions& options) {
+storage::StoreResult<RestorePlan> plan_with_progress(const TieredStore& store, const RestoreChoice& choice) {
   ProgressLine line;
-  return plan_restore(store, options.topics, [&line](std::string_view text) { line.set(text); });
+  return plan_restore(store, choice, [&line](std::string_view text) { line.set(text); });
 }
 
 }  // namespace
@@ -160,23 +170,27 @@ ConfigResult<> restore_node(const BrokerConfig& config, const TieredStore& store
   if (options.executes) {
     if (auto opened = node.open(); !opened) return opened;
   }
-  const auto plan = plan_with_progress(store, options);
+  const auto plan = plan_with_progress(
+      store, {options.topics, options.lineage, config.value("muir.tiered.secrets.key.file").value_or("")});
   if (!plan) return invalid_config(store.description + ": " + plan.error().message);
   print_restore_plan(*plan);
   if (plan->topics.empty())
     return invalid_config(store.description + " has no complete segment. Check the bucket and the prefix.");
   if (!plan->losses.empty() && !options.accepts_loss) {
-    return invalid_config("Some records cannot be restored. Put their objects back, or add --accept-loss.");
+    return invalid_config(
+        "Some records cannot be restored. Supply what the lines with \"Loss\" name, or add --accept-loss.");
   }
   if (!options.executes) {
     fmt::print("Nothing was changed. Add --execute to restore these topics.\n");
     return {};
   }
+  if (const auto noted = remember_store(config.metadata_log_dir, store); !noted)
+    return invalid_config(noted.error().message);
   if (auto written = node.write(*plan, *replicas); !written) return written;
   fmt::print(
       "Node {} is restored. Before you start any node, this command must have run on every controller and on broker "
       "{}.\n"
-      "No node of the old cluster may run again. The topics keep their records until you set a retention.\n",
+      "The cluster only reads the store, and expires nothing there, until you run `muir tiered take-over`.\n",
       config.node_id.value, replicas->front());
   return {};
 }

@@ -10,6 +10,7 @@ namespace muir::server {
 struct RestoreOptions {
   std::vector<std::string> topics;  // Names or ids.  Empty: all.
   std::string replicas;             // Node ids with commas.  Empty: this node.
+  std::string lineage;
   bool accepts_loss = false;
   bool executes = false;
 };

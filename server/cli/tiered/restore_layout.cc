@@ -4,7 +4,9 @@
 
 #include "server/config/config_text.h"
 #include "server/metadata/config_resource.h"
+#include "server/metadata/link_resources.h"
 #include "server/metadata/record_codec.h"
+#include "server/metadata/system_topics.h"
 #include "storage/tiering/remote_records.h"
 #include "wire/base/java_integer.h"
 #include "wire/record/crc32c.h"
@@ -17,6 +19,7 @@ namespace muir::server {
 namespace {
 
 constexpr const char* kRestoredLocalRetentionMs = "86400000";
+constexpr std::uint64_t kRestoredIdMark = 0x726573746f726564;  // "restored"
 
 std::int32_t metadata_topic_number(const BrokerConfig& config, const std::string& key, std::int32_t fallback) {
   const std::string prefix = config.value("remote.log.metadata.manager.impl.prefix").value_or("");
@@ -31,12 +34,23 @@ struct RestoredRecords {
   std::int32_t first_replica = replicas.front();
   std::vector<OwnedBytes> frames;
 
-  void add_topic(std::string_view name, const Uuid& id, const ConfigMap& configs) {
+  void add_topic(std::string_view name, const Uuid& id, ConfigMap configs) {
     frames.push_back(*encode_record(wire::TopicRecord{.name = name, .topic_id = id}, 0));
+    configs["unclean.leader.election.enable"] = "false";  // The other replicas are empty, and may start first.
+    add_configs({ConfigResourceType::TOPIC, std::string(name)}, configs);
+  }
+
+  void add_system_topic(std::string_view name, const Uuid& id, std::int32_t partitions, ConfigMap configs) {
+    for (const SystemSetting& setting : find_system_topic(name)->settings) configs.emplace(setting.key, setting.value);
+    add_topic(name, id, std::move(configs));
+    for (std::int32_t i = 0; i < partitions; ++i) add_partition(id, i, Epoch{0});
+  }
+
+  void add_configs(const ConfigResource& resource, const ConfigMap& configs) {
     for (const auto& [key, value] : configs) {
       wire::ConfigRecord record;
-      record.resource_type = static_cast<std::int8_t>(ConfigResourceType::TOPIC);
-      record.resource_name = name;
+      record.resource_type = static_cast<std::int8_t>(resource.type);
+      record.resource_name = resource.name;
       record.name = key;
       record.value = value;
       frames.push_back(*encode_record(record, 0));
@@ -58,34 +72,74 @@ struct RestoredRecords {
   }
 };
 
+// The defaults of the new nodes must not shorten the life of restored records.
+ConfigMap restored_configs(const std::string& name, const RestoredTopic& topic, const ClusterBackup& backup,
+                           const BrokerConfig& node) {
+  const bool is_known = backup.topics.contains(topic.id);
+  ConfigMap configs = is_known ? backup.image.configs.of({ConfigResourceType::TOPIC, name}) : ConfigMap();
+  std::erase_if(configs, [](const auto& one) { return one.first.ends_with(".throttled.replicas"); });
+  if (!topic.has_segments) return configs;
+  configs["remote.storage.enable"] = "true";
+  if (!configs.contains("cleanup.policy") || !configs["cleanup.policy"].empty()) configs["cleanup.policy"] = "delete";
+  for (const char* const key : {"retention.ms", "retention.bytes"})
+    configs.emplace(key, is_known ? backup.summary.text(key) : "-1");
+  if (!is_known && node.value("log.local.retention.ms") == "-2")
+    configs["local.retention.ms"] = kRestoredLocalRetentionMs;
+  return configs;
+}
+
+void add_access_records(const MetadataImage& old, const FeaturesImage& features, RestoredRecords& records) {
+  MetadataImage access;
+  access.features = features;
+  access.acls = old.acls;
+  access.scram = old.scram;
+  access.client_quotas = old.client_quotas;
+  for (OwnedBytes& frame : access.to_records())
+    if (read_record_head(frame)->type != MetadataRecordType::FEATURE_LEVEL_RECORD)
+      records.frames.push_back(std::move(frame));
+  for (const auto& [resource, configs] : old.configs.all())
+    if (resource.type == ConfigResourceType::GROUP || resource.type == ConfigResourceType::CLIENT_METRICS)
+      records.add_configs(resource, *configs);
+}
+
 }  // namespace
+
+Uuid RestoreLayout::id_of(std::string_view system_topic) const {
+  return Uuid::from_halves(kRestoredIdMark + wire::crc32c(as_bytes(system_topic)),
+                           load_big_endian<std::uint64_t>(&metadata_topic_id.bytes[8]));
+}
+
+bool RestoreLayout::is_restored(const Uuid& metadata_topic_id) {
+  return load_big_endian<std::uint64_t>(metadata_topic_id.bytes.data()) == kRestoredIdMark;
+}
 
 RestoreLayout RestoreLayout::of(const BrokerConfig& config, const std::string& cluster_id,
                                 std::vector<std::int32_t> replicas) {
   // With another number of partitions, a node gets another id.  So it never reads records from the wrong partitions.
   const std::int32_t count = metadata_topic_number(config, "num.partitions", 50);
-  constexpr std::uint64_t kMark = 0x726573746f726564;  // "restored"
   const std::uint64_t low = std::uint64_t{wire::crc32c(as_bytes(cluster_id))} << 32 | static_cast<std::uint32_t>(count);
-  return {std::move(replicas), Uuid::from_halves(kMark, low), count};
+  return {std::move(replicas), Uuid::from_halves(kRestoredIdMark, low), count};
 }
 
 std::vector<OwnedBytes> restored_metadata_records(const RestorePlan& plan, const RestoreLayout& layout,
-                                                  const BrokerConfig& config) {
+                                                  const BrokerConfig& config, const FeaturesImage& features) {
   RestoredRecords records{layout.replicas};
-  ConfigMap configs = {{"cleanup.policy", "delete"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}};
-  configs["unclean.leader.election.enable"] = "false";  // The other replicas are empty, and may start first.
-  ConfigMap of_metadata = configs;
-  of_metadata["remote.storage.enable"] = "false";
-  of_metadata["min.insync.replicas"] =
-      std::to_string(metadata_topic_number(config, "min.isr", layout.replicas.size() > 2 ? 2 : 1));
-  records.add_topic(storage::kRemoteLogMetadataTopic, layout.metadata_topic_id, of_metadata);
-  for (std::int32_t i = 0; i < layout.metadata_partition_count; ++i)
-    records.add_partition(layout.metadata_topic_id, i, Epoch{0});
-
-  configs["remote.storage.enable"] = "true";
-  if (config.value("log.local.retention.ms") == "-2") configs["local.retention.ms"] = kRestoredLocalRetentionMs;
+  const ClusterBackup& backup = plan.backup;
+  // Only the first active controller writes its records, so the cluster has one random name.
+  const StoreClaim claim{backup.lineage, Uuid::random().to_string()};
+  records.add_configs({ConfigResourceType::TOPIC, std::string(kRestoredMark)},
+                      {{std::string(kRestoredMark), claim.restored_mark()}});
+  const std::int32_t min_isr = metadata_topic_number(config, "min.isr", layout.replicas.size() > 2 ? 2 : 1);
+  records.add_system_topic(storage::kRemoteLogMetadataTopic, layout.metadata_topic_id, layout.metadata_partition_count,
+                           {{"min.insync.replicas", std::to_string(min_isr)}});
+  for (const auto& [name, partitions] :
+       {std::pair{"__consumer_offsets", plan.offsets_partitions}, {"__muir_tenants", backup.tenants.empty() ? 0 : 1}})
+    if (partitions > 0)
+      records.add_system_topic(name, layout.id_of(name), partitions,
+                               backup.image.configs.of({ConfigResourceType::TOPIC, name}));
+  add_access_records(backup.image, features, records);
   for (const auto& [name, topic] : plan.topics) {
-    records.add_topic(name, topic.id, configs);
+    records.add_topic(name, topic.id, restored_configs(name, topic, backup, config));
     for (std::int32_t index = 0; const RestoredPartition& partition : topic.partitions) {
       records.add_partition(topic.id, index++, partition.next_epoch);
     }

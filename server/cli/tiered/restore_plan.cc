@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "server/cli/tiered/restored_state.h"
 #include "server/metadata/system_topics.h"
 #include "server/metadata/topic_rules.h"
 #include "storage/log/producer_snapshots.h"
@@ -14,8 +15,9 @@
 namespace muir::server {
 namespace {
 
-constexpr std::int32_t kRestoredPartitionsMax = 100'000;
-constexpr std::int32_t kRestoredEpochMax = INT32_MAX / 2;
+// The old cluster may still elect leaders.  Its later segments must not look like those of the new one.
+constexpr std::int32_t kEpochMargin = 1000;
+
 // Snapshots lack the producers that have expired or wrote elsewhere.  No cluster hands out this many ids.
 constexpr std::int64_t kProducerIdMargin = std::int64_t{1} << 40;
 
@@ -27,8 +29,8 @@ std::string restore_problem(const ListedSegment& listed) {
       partition.topic_id <= kMetadataTopicId) {
     return "a tiered topic cannot have this name or id";
   }
-  if (partition.partition.value >= kRestoredPartitionsMax) return "the number of the partition is too large";
-  return listed.segment->epochs.back().epoch.value > kRestoredEpochMax ? "the leader epoch is too large" : "";
+  if (partition.partition.value >= ClusterBackup::kPartitionsMax) return "the number of the partition is too large";
+  return listed.segment->epochs.back().epoch.value > ClusterBackup::kEpochMax ? "the leader epoch is too large" : "";
 }
 
 // A name has several ids if its topic was deleted and created again before the old objects were removed.
@@ -54,7 +56,7 @@ void choose_topics(const StoreInventory& inventory, RestorePlan& plan) {
   }
   for (const auto& [name, ids] : last_uploads) {
     const Uuid newest = std::ranges::max_element(ids, {}, [](const auto& id) { return id.second; })->first;
-    plan.topics[name].id = newest;
+    plan.topics[name] = {.id = newest, .has_segments = true};
     for (const auto& [id, time] : ids) {
       if (id != newest)
         plan.notes.push_back(fmt::format("An older topic {} with the id {} is left out.", name, id.to_string()));
@@ -140,7 +142,7 @@ void note_partition(const storage::RemotePartition& name, const RestoredPartitio
     plan.losses.push_back(fmt::format("{} lacks the offsets {} to {}. The older records are left out.", subject,
                                       partition.gap_start->value, partition.start_offset.value - 1));
   }
-  if (!partition.segments.empty() && partition.producer_snapshot.empty()) {
+  if (partition.start_offset < partition.end_offset && partition.producer_snapshot.empty()) {
     plan.notes.push_back(subject +
                          " has no producer snapshot. Transactions that are open at its end count as committed.");
   }
@@ -152,16 +154,12 @@ void note_partition(const storage::RemotePartition& name, const RestoredPartitio
 
 }  // namespace
 
-storage::StoreResult<RestorePlan> plan_restore(const TieredStore& store, const std::vector<std::string>& topics,
+storage::StoreResult<RestorePlan> plan_restore(const TieredStore& store, const RestoreChoice& choice,
                                                const TieredProgress& progress) {
-  const auto inventory = take_inventory(*store.objects, store.key_prefix, topics, progress);
+  auto inventory = take_inventory(*store.objects, store.key_prefix, choice.topics, progress);
   if (!inventory) return inventory.error();
-  for (const std::string& topic : topics) {
-    const auto is_of_topic = [&](const auto& entry) { return is_selected_topic({topic}, entry.second.name.partition); };
-    if (std::ranges::any_of(*inventory, is_of_topic)) continue;
-    return storage::StoreError{storage::StoreError::Kind::not_found, "there is no segment of the topic " + topic};
-  }
   RestorePlan plan;
+  if (const auto chosen = choose_backup(store, choice, *inventory, plan); !chosen) return chosen.error();
   choose_topics(*inventory, plan);
   std::vector<std::pair<storage::RemotePartition, RestoredPartition*>> all;
   for (auto& [name, topic] : plan.topics) {
@@ -173,7 +171,20 @@ storage::StoreResult<RestorePlan> plan_restore(const TieredStore& store, const s
     return choose_history(*store.segments, all[i].first, *all[i].second);
   });
   if (!done) return done.error();
-  for (const auto& [name, partition] : all) note_partition(name, *partition, plan);
+  add_backup_to_plan(choice, plan);
+  plan.next_producer_id = plan.backup.image.next_producer_id + kProducerIdMargin;
+  std::set<std::string> unknown(choice.topics.begin(), choice.topics.end());
+  for (auto& [name, topic] : plan.topics) {
+    unknown.erase(name);
+    unknown.erase(topic.id.to_string());
+    for (std::int32_t index = 0; RestoredPartition & partition : topic.partitions) {
+      partition.next_epoch.value = (partition.next_epoch.value / kEpochMargin + 2) * kEpochMargin;
+      note_partition({name, topic.id, PartitionId{index++}}, partition, plan);
+    }
+  }
+  if (!unknown.empty() && plan.losses.empty())
+    return storage::StoreError{storage::StoreError::Kind::not_found,
+                               "there is no segment of the topic " + *unknown.begin()};
   return plan;
 }
 

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "server/cli/tiered/cluster_backup.h"
 #include "server/cli/tiered/store_inventory.h"
 #include "server/config/tiering/tiered_store.h"
 #include "storage/log/producer_entry.h"
@@ -27,18 +28,27 @@ struct RestoredPartition {
 struct RestoredTopic {
   Uuid id;
   std::vector<RestoredPartition> partitions;
+  bool has_segments = false;
 };
 
 // Depends only on the content of the store, so each node computes the same plan.
 struct RestorePlan {
   std::map<std::string, RestoredTopic> topics;
+  ClusterBackup backup;
+  std::int32_t offsets_partitions = 0;
   std::int64_t next_producer_id = 0;
   std::vector<std::string> notes;
   std::vector<std::string> losses;  // Name the records that were in the store and are not restored.
 };
 
-// Chooses the newest history of each partition.  `topics` are names or ids; empty selects all.  Changes nothing.
-storage::StoreResult<RestorePlan> plan_restore(const TieredStore& store, const std::vector<std::string>& topics,
+struct RestoreChoice {
+  std::vector<std::string> topics;  // Names or ids.  Empty: all.
+  std::string lineage;              // Empty: the only cluster that has segments.
+  std::string secrets_key_file;
+};
+
+// Chooses the newest history of each partition.  Changes nothing.
+storage::StoreResult<RestorePlan> plan_restore(const TieredStore& store, const RestoreChoice& choice,
                                                const TieredProgress& progress);
 
 }  // namespace muir::server

@@ -57,14 +57,14 @@ RestoredFiles files_of_partition(const RestoredPartition& partition) {
   return log;
 }
 
-OwnedBytes batch_of_upload(storage::RemoteRecord record) {
-  wire::BatchBuilder builder({});
-  for (const auto state : {storage::RemoteState::copy_started, storage::RemoteState::copy_finished}) {
-    record.segment.state = state;
-    const OwnedBytes value = storage::encode_remote_record(record);
-    CHECK(builder.append({.timestamp = system_clock().wall_ms(), .value = ByteView(value)}));
+RestoredFiles files_of_entries(const StateEntries& entries) {
+  RestoredFiles log;
+  for (const auto& [key, value] : entries) {
+    wire::BatchBuilder builder({});
+    CHECK(builder.append({system_clock().wall_ms(), as_bytes(key), as_bytes(value)}));
+    log.append(*builder.build(), Epoch{0});
   }
-  return *builder.build();
+  return log;
 }
 
 // Puts partitions into the log directories in turn.
@@ -108,6 +108,16 @@ class RestoredDirectories {
 
 }  // namespace
 
+OwnedBytes batch_of_states(storage::RemoteRecord record, const std::vector<storage::RemoteState>& states) {
+  wire::BatchBuilder builder({});
+  for (const auto state : states) {
+    record.segment.state = state;
+    const OwnedBytes value = storage::encode_remote_record(record);
+    CHECK(builder.append({.timestamp = system_clock().wall_ms(), .value = ByteView(value)}));
+  }
+  return *builder.build();
+}
+
 Result<> write_restored_logs(storage::Disk& disk, const std::vector<std::string>& log_dirs, const RestorePlan& plan,
                              const RestoreLayout& layout, const TieredProgress& progress) {
   RestoredDirectories directories(disk, log_dirs);
@@ -120,14 +130,23 @@ Result<> write_restored_logs(storage::Disk& disk, const std::vector<std::string>
       RestoredFiles& log =
           metadata[storage::metadata_partition_of(topic.id, name.partition, layout.metadata_partition_count)];
       for (const storage::RemoteSegment& segment : partition.segments)
-        log.append(batch_of_upload({name, segment}), Epoch{0});
+        log.append(
+            batch_of_states({name, segment}, {storage::RemoteState::copy_started, storage::RemoteState::copy_finished}),
+            Epoch{0});
     }
   }
   for (PartitionId index{0}; index.value < layout.metadata_partition_count; ++index.value) {
     const storage::RemotePartition name{std::string(storage::kRemoteLogMetadataTopic), layout.metadata_topic_id, index};
     if (auto done = directories.write(name, std::move(metadata[index])); !done) return done;
   }
-  return directories.write_checkpoints();
+  const auto write_entries = [&](const char* topic, std::int32_t index, const StateEntries& entries) {
+    return directories.write({topic, layout.id_of(topic), PartitionId{index}}, files_of_entries(entries));
+  };
+  const auto& offsets = plan.backup.offsets;
+  auto done = plan.backup.tenants.empty() ? ok() : write_entries("__muir_tenants", 0, plan.backup.tenants);
+  for (std::int32_t i = 0; done && i < plan.offsets_partitions; ++i)
+    done = write_entries("__consumer_offsets", i, offsets.contains(i) ? offsets.at(i) : StateEntries());
+  return done ? directories.write_checkpoints() : done;
 }
 
 }  // namespace muir::server

@@ -5,10 +5,14 @@
 
 #include "server/cli/tiered/restore_layout.h"
 #include "storage/disk/disk.h"
+#include "storage/tiering/remote_records.h"
 
 namespace muir::server {
 
-// Writes a directory for each restored partition and for those of __remote_log_metadata, durably.  The broker builds
+// Returns a batch of __remote_log_metadata that takes a segment through these states.
+OwnedBytes batch_of_states(storage::RemoteRecord record, const std::vector<storage::RemoteState>& states);
+
+// Writes a directory for each restored partition and for those of the system topics, durably.  The broker builds
 // the indexes at its start.  Blocks.
 Result<> write_restored_logs(storage::Disk& disk, const std::vector<std::string>& log_dirs, const RestorePlan& plan,
                              const RestoreLayout& layout, const TieredProgress& progress);

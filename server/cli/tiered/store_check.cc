@@ -6,13 +6,17 @@
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
+#include "server/cli/tiered/restore_layout.h"
 #include "server/cli/tiered/store_inventory.h"
 #include "server/client/admin/json_values.h"
 #include "server/client/tiering/remote_metadata_reader.h"
+#include "server/metadata/link_resources.h"
 #include "storage/disk/memory_file.h"
 #include "storage/objects/segment_manifest.h"
 #include "storage/tiering/remote_segments.h"
 #include "wire/record/batch.h"
+#include "wire/schema/describe_configs_request.h"
+#include "wire/schema/describe_configs_response.h"
 
 namespace muir::server {
 namespace {
@@ -28,14 +32,13 @@ storage::StoreResult<> read_whole_segment(storage::SegmentStore& segments, const
   if (const auto state = segments.end_state(address); !state) return state.error();
   if (const auto aborted = segments.aborted(address); !aborted) return aborted.error();
   storage::RemoteRange range{address.segment.start_offset, address.segment.end_offset(), kCheckedBytesAtOnce, true};
+  range.skips_decryption = true;  // Only brokers have the keys of tenants.
   while (range.from < range.upper_bound) {
     const auto batches = segments.read(address, range, false);
     if (!batches && batches.error().kind == storage::StoreError::Kind::busy) {
       std::this_thread::sleep_for(std::chrono::milliseconds(10));
       continue;
     }
-    if (!batches && batches.error().kind == storage::StoreError::Kind::no_key)
-      break;  // Only brokers have tenants' keys.
     if (!batches) return batches.error();
     if (batches->records.size_bytes == 0) break;
     wire::BatchWalker walker(storage::MemoryFile::bytes_of(batches->records));
@@ -52,7 +55,10 @@ class StoreCheck {
   StoreCheck(operations::ClusterConnection& cluster, const TieredStore& store, const StoreCheckOptions& options)
       : cluster_(cluster), store_(store), options_(options), reader_(cluster) {}
 
-  operations::JsonResult run() {
+  OperationResult<StoreFindings> run() {
+    const auto claim = read_store_claim(cluster_);
+    if (!claim) return claim.error();
+    found_.claim = *claim;
     if (const auto read = read_metadata([this](const auto& record) { return apply(record); }); !read)
       return read.error();
     if (const auto read = read_store(); !read)
@@ -72,7 +78,15 @@ class StoreCheck {
       if (layout->topics.contains(topic) || std::ranges::any_of(inventory_, is_of_topic)) continue;
       return operations::refused(wire::ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "topic " + topic);
     }
-    return result();
+    std::set<operations::PartitionKey> in_store;
+    for (const auto& [stem, listed] : inventory_)
+      if (!known_.contains(stem) && topic_ids_.contains(listed.name.partition.topic_id))
+        in_store.emplace(listed.name.partition.topic, listed.name.partition.partition.value);
+    std::erase_if(in_store, [&](const auto& key) { return layout->find(key) == nullptr; });
+    starts_ =
+        operations::read_offsets(cluster_, *layout, {in_store.begin(), in_store.end()}, operations::kEarliestTimestamp);
+    judge_segments();
+    return std::move(found_);
   }
 
  private:
@@ -102,10 +116,39 @@ class StoreCheck {
     KnownPartition& known = partitions_[{record.partition.topic_id, record.partition.partition}];
     known.partition = record.partition;
     known.segments.apply(record.segment);
+    recorded_topics_.insert(record.partition.topic_id);
+    if (record.segment.state == storage::RemoteState::delete_finished) deleted_.insert(record.segment.id);
     return true;
   }
 
+  storage::StoreResult<> read_owner_and_state() {
+    if (const auto is_versioned = store_.objects->is_versioned(); is_versioned && *is_versioned)
+      warnings_.emplace_back(
+          "The bucket keeps versions. Deleted segments stay and cost money, unless a lifecycle rule removes old "
+          "versions.");
+    if (!found_.claim) return {};
+    const auto verdict = found_.claim->check(store_);
+    if (!verdict) return verdict.error();
+    found_.verdict = *verdict;
+    if (verdict->standing == StoreClaim::Standing::reader) {
+      warnings_.emplace_back(json_text("The cluster only reads this store: " + verdict->reason + "."));
+      return {};
+    }
+    const auto state = StateEntries::load(*store_.objects, found_.claim->folder(store_) + "cluster");
+    if (!state && !storage::is_lost_object(state.error())) return state.error();
+    constexpr std::int64_t kLateMs = 60'000;
+    if (!state ||
+        (system_clock().wall_ms() - kLateMs) / 3 - state->number("time.ms") / 3 > state->number("interval.ms")) {
+      warnings_.emplace_back(
+          "The store has no recent state of the cluster. A restore would lack settings, users and groups.");
+    } else if (state->text("secrets") == "no key") {
+      warnings_.emplace_back("A restore would lack users and tenants. Set muir.tiered.secrets.key.file.");
+    }
+    return {};
+  }
+
   storage::StoreResult<> read_store() {
+    if (auto read = read_owner_and_state(); !read) return read;
     const TieredProgress progress = [this](std::string_view text) { cluster_.report_progress(text); };
     std::set<std::string> prefixes{store_.key_prefix};
     for (const auto& [key, known] : partitions_) {
@@ -135,49 +178,93 @@ class StoreCheck {
     return run_transfers(complete.size(), "Reading segments", progress, [&](std::size_t i) {
       const auto [known, listed] = complete[i];
       auto read = read_whole_segment(*store_.segments, {*known.partition, *known.segment});
-      if (read || !storage::is_lost_object(read.error())) return read;
-      listed->problem = read.error().message;
+      const bool lacks_key = !read && read.error().kind == storage::StoreError::Kind::no_key;
+      if (read || (!lacks_key && !storage::is_lost_object(read.error()))) return read;
+      (lacks_key ? listed->unverified : listed->problem) = read.error().message;
       return storage::StoreResult<>();
     });
   }
 
-  json::value result() const {
-    json::array missing, orphaned, warnings;
-    std::int64_t count = 0;
+  static json::object row_of(const std::string& stem, const storage::RemoteRecord& record, std::string_view problem) {
+    return {{"topic", json_text(record.partition.topic)},
+            {"partition", record.partition.partition.value},
+            {"start_offset", record.segment.start_offset.value},
+            {"last_offset", record.segment.last_offset.value},
+            {"name", json_text(stem)},
+            {"problem", json_text(problem)}};
+  }
+
+  // Its objects are orphaned only if they are this cluster's, and no reader can need them.
+  void judge_unused(const std::string& stem, const ListedSegment& listed) {
+    const storage::RemotePartition& partition = listed.name.partition;
+    const bool has_topic = topic_ids_.contains(partition.topic_id);
+    const Offset start{starts_.of({partition.topic, partition.partition.value})};
+    if (found_.verdict.has_other_owner || (!has_topic && !recorded_topics_.contains(partition.topic_id))) {
+      ++foreign_count_;
+      if (has_topic && listed.segment && start <= listed.segment->last_offset) ++found_.newer_count;
+      return;
+    }
+    const bool has_manifest = listed.sizes.contains(storage::kManifestObjectSuffix);
+    if (has_topic && has_manifest && !deleted_.contains(listed.name.id)) {
+      storage::RemoteRecord record{
+          partition, listed.segment.value_or(storage::RemoteSegment{.start_offset = listed.name.start_offset,
+                                                                    .last_offset = listed.name.start_offset})};
+      record.segment.custom_metadata =
+          storage::CustomMetadata{.is_encrypted_at_rest = listed.is_encrypted_at_rest}.encode();
+      if (start <= record.segment.last_offset) {
+        unlisted_.push_back(
+            row_of(stem, record, listed.segment ? "the metadata lacks it: run muir tiered rebuild" : listed.problem));
+        if (listed.segment) found_.unlisted.push_back(std::move(record));
+        return;
+      }
+    }
+    const char* const reason = known_.contains(stem) ? "its topic is deleted or hidden" : kUnusedObject;
+    for (const auto& [suffix, size] : listed.sizes) {
+      orphaned_.push_back(json::object{{"name", json_text(stem + std::string(suffix))},
+                                       {"size_bytes", static_cast<std::int64_t>(size)},
+                                       {"modified_ms", listed.modified_ms},
+                                       {"reason", reason}});
+    }
+  }
+
+  void judge_segments() {
+    json::array missing;
+    std::int64_t count = 0, unreadable = 0, encrypted = 0;
     for (const auto& [stem, listed] : inventory_) {
       const auto known = known_.find(stem);
       const storage::RemoteSegment* const segment = known == known_.end() ? nullptr : known->second.segment;
       if (changed_.contains(segment != nullptr ? segment->id : listed.name.id)) continue;
-      const storage::RemotePartition& partition = listed.name.partition;
-      if (segment == nullptr || !topic_ids_.contains(partition.topic_id)) {
-        const char* const reason =
-            segment == nullptr ? "no segment of the cluster has it" : "its topic is deleted or hidden";
-        for (const auto& [suffix, size] : listed.sizes) {
-          orphaned.push_back(json::object{{"name", json_text(stem + std::string(suffix))},
-                                          {"size_bytes", static_cast<std::int64_t>(size)},
-                                          {"reason", reason}});
-        }
+      if (segment == nullptr || !topic_ids_.contains(listed.name.partition.topic_id)) {
+        judge_unused(stem, listed);
       } else if (segment->state == storage::RemoteState::copy_finished) {
         ++count;
+        encrypted += listed.is_encrypted_at_rest ? 1 : 0;
+        if (!listed.unverified.empty() && unreadable++ == 0)
+          warnings_.emplace_back(json_text("Not verified: " + listed.unverified));
         if (listed.problem.empty()) continue;
-        missing.push_back(json::object{{"topic", json_text(partition.topic)},
-                                       {"partition", partition.partition.value},
-                                       {"start_offset", segment->start_offset.value},
-                                       {"last_offset", segment->last_offset.value},
-                                       {"name", json_text(stem)},
-                                       {"problem", json_text(listed.problem)}});
+        missing.push_back(row_of(stem, {listed.name.partition, *segment}, listed.problem));
+        if (!listed.is_archived) found_.missing.push_back({listed.name.partition, *segment});
       }
     }
-    if (!has_metadata_topic_ && !orphaned.empty()) {
-      warnings.emplace_back(
+    const bool is_other_store = !has_metadata_topic_ && foreign_count_ > 0;
+    if (is_other_store)
+      warnings_.emplace_back(
           "This cluster or listener has no __remote_log_metadata. The store may belong to another cluster.");
-    }
-    return json::object{{"is_healthy", missing.empty() && orphaned.empty()},
-                        {"store", json_text(store_.description)},
-                        {"segment_count", count},
-                        {"missing", missing},
-                        {"orphaned", orphaned},
-                        {"warnings", warnings}};
+    if (encrypted > 0 && options_.reads_records)
+      warnings_.emplace_back(fmt::format(
+          "{} segments are encrypted at rest. Their checksums were checked, but not the keys of their tenants.",
+          encrypted));
+    found_.report = {
+        {"is_healthy", missing.empty() && orphaned_.empty() && unlisted_.empty() && unreadable == 0 && !is_other_store},
+        {"store", json_text(store_.description)},
+        {"is_owner", found_.verdict.standing == StoreClaim::Standing::owner},
+        {"segment_count", count},
+        {"unverified_count", options_.reads_records ? unreadable : count - std::ssize(missing)},
+        {"foreign_count", foreign_count_},
+        {"missing", missing},
+        {"unlisted", unlisted_},
+        {"orphaned", orphaned_},
+        {"warnings", warnings_}};
   }
 
   operations::ClusterConnection& cluster_;
@@ -190,12 +277,39 @@ class StoreCheck {
   StoreInventory inventory_;
   std::set<Uuid> changed_;
   std::set<Uuid> topic_ids_;
+  std::set<Uuid> recorded_topics_;
+  std::set<Uuid> deleted_;
+  operations::PartitionOffsets starts_;
+  json::array unlisted_, orphaned_, warnings_;
+  std::int64_t foreign_count_ = 0;
+  StoreFindings found_;
 };
 
 }  // namespace
 
-operations::JsonResult check_tiered_store(operations::ClusterConnection& cluster, const TieredStore& store,
-                                          const StoreCheckOptions& options) {
+OperationResult<std::optional<StoreClaim>> read_store_claim(operations::ClusterConnection& cluster) {
+  const std::string name(storage::kRemoteLogMetadataTopic);
+  const auto layout = operations::read_layout(cluster, std::vector{name});
+  if (!layout) return layout.error();
+  const auto topic = layout->topic(name);
+  if (!topic && topic.error().code == wire::ErrorCode::UNKNOWN_TOPIC_OR_PARTITION) return std::optional<StoreClaim>();
+  if (!topic) return topic.error();
+  if (!RestoreLayout::is_restored((*topic)->id)) return std::optional(StoreClaim::of((*topic)->id, ""));
+  wire::DescribeConfigsRequest request;
+  request.resources.push_back({static_cast<std::int8_t>(ConfigResourceType::TOPIC), name, std::vector{kRestoredMark}});
+  const auto response = cluster.call<wire::DescribeConfigsResponse>(operations::kAnyBroker, request);
+  if (!response) return response.error();
+  std::string_view mark;
+  for (const auto& result : response->results) {
+    if (result.error_code != wire::ErrorCode::NONE)
+      return operations::refused(result.error_code, "the settings of " + name);
+    if (!result.configs.empty()) mark = result.configs.front().value.value_or("");
+  }
+  return std::optional(StoreClaim::of((*topic)->id, mark));
+}
+
+OperationResult<StoreFindings> check_tiered_store(operations::ClusterConnection& cluster, const TieredStore& store,
+                                                  const StoreCheckOptions& options) {
   return StoreCheck(cluster, store, options).run();
 }
 

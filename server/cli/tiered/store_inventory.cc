@@ -23,6 +23,7 @@ std::string size_problem(const ListedSegment& listed, std::string_view suffix, s
 
 storage::StoreResult<> read_listed_manifest(storage::ObjectStore& objects, const std::string& stem,
                                             ListedSegment& listed) {
+  if (listed.is_archived) return storage::damaged_object("an object is archived, and cannot be read");
   if (!listed.sizes.contains(storage::kManifestObjectSuffix)) return storage::damaged_object("the manifest is missing");
   const auto text =
       objects.get(stem + std::string(storage::kManifestObjectSuffix), storage::SegmentManifest::kBytesMax);
@@ -61,6 +62,8 @@ storage::StoreResult<StoreInventory> take_inventory(storage::ObjectStore& object
     const auto [entry, is_new] =
         inventory.try_emplace(object.name.substr(0, object.name.size() - name->suffix.size()), ListedSegment{*name});
     entry->second.sizes[name->suffix] = object.size_bytes;
+    entry->second.modified_ms = std::max(entry->second.modified_ms, object.modified_ms);
+    entry->second.is_archived |= object.is_archived;
     if (is_new) order.push_back(entry);
     progress(fmt::format("Listing the store: {} segments", order.size()));
   });

@@ -154,6 +154,22 @@ TEST_P(DeletedTopicsTest, KeepsAnOffsetOfTheNewTopicThatIsPendingInATransaction)
   EXPECT_EQ(fetched(), "987");
 }
 
+TEST_P(DeletedTopicsTest, OneStepRemovesOnlySomeOfManyOffsets) {
+  for (int group = 0; group < 8; ++group) {
+    const std::string name = "many-" + std::to_string(group);
+    CommitCommand command{.group_id = name, .topics = {{"clicks", clicks, {}}}};
+    for (int partition = 0; partition < 700; ++partition) command.topics[0].partitions.push_back({partition, 1});
+    harness.commit(command);
+  }
+  replace_clicks(kZeroUuid);
+  Effects first;
+  harness.machine().deleted_topics().remove_stale(harness.machine().offsets(), harness.now().instant, first);
+  EXPECT_LT(first.records.size(), 2800U);
+  harness.advance(2s);
+  EXPECT_EQ(harness.machine().offsets().stable().groups().size(), 1U);
+  EXPECT_FALSE(harness.machine().deleted_topics().next_deadline());
+}
+
 INSTANTIATE_TEST_SUITE_P(WithAndWithoutTopicIds, DeletedTopicsTest, ::testing::Bool());
 
 }  // namespace

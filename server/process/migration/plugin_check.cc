@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "server/admin/strimzi/status_port.h"
+#include "server/broker/tiering/tiering_settings.h"
 #include "server/config/authorizer_config.h"
 #include "server/config/config_text.h"
 #include "server/config/sasl_strimzi.h"
@@ -72,9 +73,13 @@ void check_tiered_store(const BrokerConfig& config, Findings& findings) {
   if (!config.is_broker || !is_tiering_enabled(config)) return;
   const auto store = open_tiered_store(config);
   if (!findings.require(store, kKey, remedy_for_key(kKey))) return;
+  for (const std::string& problem : {store->credentials_problem, store->cache_problem})
+    if (!problem.empty()) findings.require(ConfigResult<>(invalid_config(problem)), kKey, "Let Muir's user use this path.");
+  findings.require(load_metadata_security(config), "remote.log.metadata.manager.listener.name",
+                   "Correct it, or remove it and let the brokers' principal use __remote_log_metadata.");
   findings.add({Level::works, kKey, fmt::format("Aiven's plug-in is built in. The store is {}.", store->description)});
   findings.add({Level::not_checked, store->description, "This check does not contact the store.",
-                "Give Muir the credentials of the Java process. The start writes, reads and deletes a small object."});
+                "Give Muir the credentials of the Java process. Run muir tiered check to try them."});
 }
 
 }  // namespace

@@ -127,5 +127,66 @@ TEST_F(CompactionOfFollower, IsNotConfirmedByAFormerLeader) {
   run_turns();
 }
 
+struct FetcherOfAnotherShard : LeaderFetcherTest {
+  FetcherOfAnotherShard() {
+    follow(other, 1);
+    of_other.add(other);
+  }
+
+  static Task<bool> has_left(FollowedPartitions& partitions) {
+    FollowedPartitions::Update update;
+    co_await partitions.update(update);
+    co_return update.has_left;
+  }
+
+  // Returns whether the partitions change their fetcher after this response.
+  bool take(std::size_t bytes) {
+    const OwnedBytes batch = storage::testing::make_batch(
+        {.value_bytes = bytes, .base_offset = other->log().log_end_offset().value, .leader_epoch = 1});
+    fetched.records = wire::Records::of(batch);
+    const FollowedPartitions::Fetched one{other->id().key, &fetched, Epoch{1}};
+    run(home(other), of_other.take({&one, 1}, {}));
+    return run(home(other), has_left(of_other));
+  }
+
+  std::shared_ptr<Partition> other = open(1);
+  Shard* notified = nullptr;
+  FollowedPartitions of_other{
+      {home(other), shard, NodeId{1}, NodeId{2}, 1s, [this](Shard& at, auto&, auto) { notified = &at; }}};
+};
+
+TEST_F(FetcherOfAnotherShard, IsUsedExceptWhileTheResponsesAreLarge) {
+  constexpr std::size_t kLarge = FollowedPartitions::kLargeBytes;
+  for (const std::size_t bytes : {kLarge, kLarge / 2, kLarge, kLarge, kLarge}) EXPECT_FALSE(take(bytes));
+  EXPECT_EQ(notified, &shard);
+  EXPECT_TRUE(take(kLarge));
+  EXPECT_EQ(notified, &home(other));
+  EXPECT_FALSE(take(1));
+  pass(FollowedPartitions::kOwnFetcherKept);
+  EXPECT_TRUE(take(1));
+  EXPECT_EQ(notified, &shard);
+  EXPECT_EQ(other->log().log_end_offset(), Offset{8});
+}
+
+TEST_F(FetcherOfAnotherShard, FindsTheRangeOfTheLeaderForIt) {
+  fetched.partition_index = 1;
+  fetched.error_code = wire::ErrorCode::OFFSET_OUT_OF_RANGE;
+  listed_offset = 7;
+  fetcher.serve(of_other, {});
+  shard.run(spawn_fetcher());
+  for (int turn = 0; turn < 1000; ++turn) (turn % 2 == 0 ? a : b).run_turn();
+  fetcher.close();
+  turns();
+  EXPECT_EQ(other->log().log_end_offset(), Offset{7});
+}
+
+TEST_F(LeaderFetcherTest, APlacementOverridesTheHashOfAPartition) {
+  const std::string id = topic_id.to_string();
+  const HostedReplicas placed({&a, &b}, *parse_shard_placement({id + ":0:1", id + ":1:1"}, 2));
+  for (const int index : {0, 1}) EXPECT_EQ(&placed.home_of({topic_id, PartitionId{index}}), &b);
+  for (const std::string& wrong : {id + ":1:2", id + ":0:0", id + ":-1:0", id, std::string("orders:0:0")})
+    EXPECT_FALSE(parse_shard_placement({id + ":0:1", wrong}, 2)) << wrong;
+}
+
 }  // namespace
 }  // namespace muir::server

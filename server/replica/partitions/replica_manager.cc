@@ -52,6 +52,10 @@ storage::LogConfig log_config_in(const MetadataImage& image, const TopicImage* t
   storage::LogConfig log = log_config_of(config, broker);
   log.is_copy = topic != nullptr && find_copy(image, topic->id).has_value();
   if (log.is_copy) log.retention_bytes = log.retention_ms = -1;
+  // A full disk drains only if uploads can still be recorded.  A new segment would need space too.
+  const SystemTopic* const system = topic == nullptr ? nullptr : find_guarded_topic(topic->name.name);
+  log.reserves_space = system != nullptr && system->owner == SystemTopic::Owner::tiering;
+  if (log.reserves_space && log.retention_ms < 0) log.segment_ms = INT64_MAX;
   return log;
 }
 

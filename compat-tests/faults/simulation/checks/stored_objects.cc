@@ -22,7 +22,8 @@ std::string find_orphan(const Cluster& cluster) {
   for (const auto& [path, file] : cluster.layout.store->files()) {
     // Only the writer knows of an object that it has created after the deletion of its segment.
     if (file->late_creator != nullptr && !file->late_creator->is_running()) continue;
-    if (!path.starts_with("muir-probe-") && !folders.contains(path.substr(0, path.find('/')))) return path;
+    if (path.starts_with("muir-clusters/") || path.find("muir-probe-") != std::string::npos) continue;
+    if (!folders.contains(path.substr(0, path.find('/')))) return path;
   }
   return {};
 }

@@ -1,0 +1,98 @@
+#include "server/broker/tiering/store_watch.h"
+
+#include <fmt/format.h>
+
+#include "server/runtime/log.h"
+#include "storage/objects/segment_manifest.h"
+
+namespace muir::server {
+namespace {
+
+Task<Result<void>> free_seen_segments(Partition& partition, const ReplicaView& view, Offset seen_end) {
+  if (&partition.log() != view.log || partition.log().tiering().truncations() != view.truncations)
+    co_return ReplicaErrc::not_leader_or_follower;
+  partition.log().tiering().note_seen_in_store(seen_end);
+  co_await partition.upkeep().apply_retention();
+  partition.log_moved();
+  partition.upkeep().start_if_due();
+  co_return ok();
+}
+
+}  // namespace
+
+Task<void> StoreWatch::check_owner() {
+  using enum StoreClaim::Standing;
+  const TieredStore& store = context_.broker.owned->unchecked();
+  const auto claim = context_.broker.owned->claim();
+  if (!claim || std::exchange(is_checking_, true)) co_return;
+  const Troubles::Attempt attempt(Job::tiered_owner, store.description);
+  const auto check = [&] { return claim->check(store); };
+  auto verdict = co_await pool_.run(check);
+  if (verdict && verdict->standing == unmarked) {
+    const auto is_adopted = co_await adopt(*claim);
+    if (!is_adopted) verdict = is_adopted.error();
+    if (is_adopted && *is_adopted) verdict = StoreClaim::Verdict{owner};
+  }
+  if (verdict) context_.is_owner = verdict->standing == owner;
+  const std::string problem = verdict ? verdict->reason : verdict.error().message;
+  troubles().set(Job::tiered_owner, store.description, problem);
+  const std::string kind = verdict ? problem : "unavailable";
+  if (std::exchange(logged_problem_, kind) != kind && !context_.is_stopping) {
+    if (!problem.empty())
+      log_warn(verdict ? "This broker only reads the tiered store" : "The tiered store is unavailable",
+               field("store", store.description), field("error", problem));
+    const std::string folder = context_.settings.local_folder;
+    const auto remember = [&] { std::ignore = remember_store(folder, store); };
+    if (problem.empty())
+      log_info("This cluster owns its objects", field("store", store.description), field("lineage", claim->lineage));
+    if (verdict && verdict->standing != unmarked) co_await pool_.run_paid(remember);
+  }
+  is_checking_ = false;
+}
+
+// A store is this cluster's if it has most of its newest segments, or if there are none yet.
+Task<storage::StoreResult<bool>> StoreWatch::adopt(StoreClaim claim) {
+  const auto newest = co_await metadata_.some_newest_segments();
+  if (!newest) co_return storage::StoreError{.message = "__remote_log_metadata cannot be read yet"};
+  const OwnedStore& store = *context_.broker.owned;
+  const auto find_and_mark = [&]() -> storage::StoreResult<bool> {
+    std::size_t missing = 0;
+    for (const auto& [partition, segment] : *newest) {
+      const auto found = store.find(partition, segment);
+      if (!found && !storage::is_lost_object(found.error())) return found.error();
+      missing += found ? 0 : 1;
+    }
+    if (missing > newest->size() / 4) return false;
+    if (const auto taken = claim.take(store.unchecked()); !taken) return taken.error();
+    return true;
+  };
+  co_return co_await pool_.run(find_and_mark);
+}
+
+Task<void> StoreWatch::free_segments(std::shared_ptr<TieredReplica> replica, ReplicaView view) {
+  const PartitionKey key = key_of(view.partition);
+  replica->is_freeing = true;
+  Offset seen = view.seen_end;
+  while (seen < view.freeable_end && !context_.is_stopping) {
+    const storage::RemoteSegments* const segments = metadata_.segments_of(key);
+    const auto piece = segments == nullptr ? std::nullopt : storage::piece_at(*segments, view.history, seen);
+    if (!piece) break;
+    const storage::RemoteSegment segment = *piece->segment;
+    const TransferOwner owner = context_.broker.owner_of(view.partition.topic);
+    storage::StoreResult<> found;
+    const auto find = [&] { found = context_.broker.owned->find(view.partition, segment); };
+    co_await context_.transfer(pool_, owner, find);
+    replica->lacks_objects = !found;
+    if (!found) {
+      context_.warn(Job::tiered_gap, "Kept a local segment that was not found in the store", view.partition,
+                    found.error().message);
+      break;
+    }
+    seen = piece->end;
+  }
+  const auto free = [&](Partition& partition) { return free_seen_segments(partition, view, seen); };
+  if (view.seen_end < seen) std::ignore = co_await context_.broker.replicas.on_partition(key, free);
+  replica->is_freeing = false;
+}
+
+}  // namespace muir::server

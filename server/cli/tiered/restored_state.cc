@@ -1,0 +1,156 @@
+#include "server/cli/tiered/restored_state.h"
+
+#include <algorithm>
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+#include "server/coordinator/group/group_record.h"
+#include "server/metadata/system_topics.h"
+
+namespace muir::server {
+namespace {
+
+std::string upload_time_of(const ClusterBackup& backup) {
+  constexpr std::int64_t kSecondsMax = std::int64_t{1} << 36;
+  return fmt::format("{:%F %T} UTC",
+                     fmt::gmtime(std::clamp<std::int64_t>(backup.summary.number("time.ms") / 1000, 0, kSecondsMax)));
+}
+
+storage::StoreResult<ClusterBackup> backup_among(std::vector<ClusterBackup> all, const std::string& lineage,
+                                                 const std::map<Uuid, std::int64_t>& last_uploads) {
+  std::string choices;
+  for (const ClusterBackup& one : all)
+    choices +=
+        fmt::format(" --lineage={} ({} topics, uploaded {})", one.lineage, one.topics.size(), upload_time_of(one));
+  const auto is_candidate = [&](const ClusterBackup& one) {
+    if (!lineage.empty()) return one.lineage == lineage;
+    return std::ranges::any_of(one.topics, [&](const auto& topic) { return last_uploads.contains(topic.first); });
+  };
+  const auto count = std::ranges::count_if(all, is_candidate);
+  if (count == 1) return std::move(*std::ranges::find_if(all, is_candidate));
+  if (count > 1 || !lineage.empty() || (last_uploads.empty() && all.size() > 1))
+    return storage::StoreError{.message = "choose one of the clusters in this store:" + choices};
+  // The segments may be of an earlier release or of Apache Kafka, and the state of an empty cluster that came later.
+  const auto is_newer = [&](const auto& upload) { return upload.second > all.front().summary.number("time.ms"); };
+  if (all.size() == 1 && std::ranges::all_of(last_uploads, is_newer)) return std::move(all.front());
+  return ClusterBackup{.lineage = Uuid::random().to_string()};
+}
+
+// Returns how many offsets the old log had beyond those in the store.
+std::int64_t fit_to_old_log(RestoredPartition& partition, const ClusterBackup::Extent& old) {
+  const std::int64_t lost = std::max<std::int64_t>(0, old.end - std::max(partition.end_offset, old.start));
+  if (old.start < partition.end_offset) {
+    partition.start_offset = std::max(partition.start_offset, old.start);
+    partition.epochs.truncate_from_start(partition.start_offset);
+    if (partition.start_offset == old.start) partition.gap_start.reset();
+  } else {
+    partition = {.segments = std::move(partition.segments),
+                 .start_offset = old.end,
+                 .end_offset = old.end,
+                 .next_epoch = partition.next_epoch,
+                 .is_encrypted_at_rest = partition.is_encrypted_at_rest};
+  }
+  return lost;
+}
+
+// A group beyond the end would skip new records, and one before the start would be reset by its clients.
+void fit_offsets(RestorePlan& plan) {
+  std::set<std::string> groups, moved;
+  for (auto& [index, entries] : plan.backup.offsets) {
+    for (const auto& [key, value] : std::exchange(entries, {})) {
+      auto parsed = parse_group_record(as_bytes(key), as_bytes(value));
+      auto* const record = parsed ? std::get_if<OffsetCommitRecord>(&*parsed) : nullptr;
+      const auto topic = record == nullptr ? plan.topics.end() : plan.topics.find(std::string(record->topic));
+      if (topic == plan.topics.end() || index >= plan.offsets_partitions) continue;
+      const auto number = static_cast<std::size_t>(record->partition);
+      if (number >= topic->second.partitions.size()) continue;
+      const RestoredPartition& log = topic->second.partitions[number];
+      wire::OffsetCommitValue& committed = *record->value;
+      const std::int64_t offset =
+          committed.offset < 0 ? -1 : std::clamp(committed.offset, log.start_offset.value, log.end_offset.value);
+      if (std::exchange(committed.offset, offset) != offset) moved.emplace(record->group);
+      groups.emplace(record->group);
+      committed.commit_timestamp = system_clock().wall_ms();
+      const CoordinatorRecord fitted = offset_commit_record(record->group, record->topic, record->partition, committed);
+      entries.emplace_back(as_text(fitted.key), as_text(*fitted.value));
+    }
+  }
+  const ClusterBackup& backup = plan.backup;
+  const auto tenants =
+      std::ranges::count_if(backup.tenants, [](const auto& one) { return one.first.ends_with("/setting/secret"); });
+  plan.notes.push_back(
+      fmt::format("The state is of {}: groups {}, ACLs {}, SCRAM credentials {}, quotas {}, tenants {}.",
+                  upload_time_of(backup), groups.size(), backup.image.acls.all().size(),
+                  backup.image.scram.all().size(), backup.image.client_quotas.all().size(), tenants));
+  if (!moved.empty())
+    plan.notes.push_back(
+        fmt::format("These groups move to the nearest offset that is restored: {}.", fmt::join(moved, ", ")));
+}
+
+}  // namespace
+
+storage::StoreResult<> choose_backup(const TieredStore& store, const RestoreChoice& choice, StoreInventory& inventory,
+                                     RestorePlan& plan) {
+  const auto all = ClusterBackup::find_all(store);
+  if (!all) return all.error();
+  std::map<Uuid, std::int64_t> last_uploads;
+  for (const auto& [stem, listed] : inventory) {
+    if (!listed.segment) continue;
+    std::int64_t& last = last_uploads[listed.name.partition.topic_id];
+    last = std::max(last, listed.segment->event_timestamp_ms);
+  }
+  auto chosen = backup_among(*all, choice.lineage, last_uploads);
+  if (!chosen) return chosen.error();
+  plan.backup = std::move(*chosen);
+  std::map<Uuid, std::string> left_out;
+  std::erase_if(inventory, [&](const auto& entry) {
+    const storage::RemotePartition& name = entry.second.name.partition;
+    const auto has_topic = [&](const ClusterBackup& one) { return one.topics.contains(name.topic_id); };
+    if (has_topic(plan.backup) || std::ranges::count(choice.topics, name.topic_id.to_string()) > 0) return false;
+    if (std::ranges::none_of(*all, has_topic) && last_uploads[name.topic_id] >= plan.backup.summary.number("time.ms"))
+      return false;
+    left_out[name.topic_id] = name.topic;
+    return true;
+  });
+  for (const auto& [id, name] : left_out)
+    plan.notes.push_back(fmt::format("The topic {} with the id {} is left out: it is deleted, or of another cluster.",
+                                     name, id.to_string()));
+  auto loaded = plan.backup.load_details(store, choice.secrets_key_file);
+  plan.losses = plan.backup.losses;
+  return loaded;
+}
+
+void add_backup_to_plan(const RestoreChoice& choice, RestorePlan& plan) {
+  ClusterBackup& backup = plan.backup;
+  if (backup.summary.empty()) {
+    plan.notes.emplace_back(
+        "Not restored, because the store has only segments: settings, empty partitions, other topics, groups, ACLs, "
+        "users and tenants.");
+    return;
+  }
+  for (const auto& [id, old] : backup.topics) {
+    if (old.name == "__consumer_offsets") plan.offsets_partitions = old.partitions;
+    if (find_system_topic(old.name) != nullptr || !is_selected_topic(choice.topics, {old.name, id})) continue;
+    RestoredTopic& topic = plan.topics.try_emplace(old.name, RestoredTopic{id}).first->second;
+    if (topic.id != id) continue;
+    topic.partitions.resize(std::max(topic.partitions.size(), static_cast<std::size_t>(old.partitions)));
+    std::int64_t lost = 0;
+    for (std::int32_t index = 0; RestoredPartition & partition : topic.partitions) {
+      lost += fit_to_old_log(partition, backup.logs[{id, PartitionId{index++}}]);
+      partition.next_epoch = std::max(partition.next_epoch, old.epoch);
+    }
+    if (lost > 0)
+      plan.notes.push_back(
+          fmt::format("Not restored: at least {} offsets of {} that are not in the store.", lost, old.name));
+  }
+  fit_offsets(plan);
+  if (backup.summary.text("secrets") == "no key" && backup.tenants.empty() && backup.image.scram.all().size() == 0)
+    plan.notes.emplace_back(
+        "Not restored: users and tenants, because the old cluster had no muir.tiered.secrets.key.file.");
+  plan.notes.emplace_back(
+      "Not restored: dynamic settings of brokers, transactions, share groups, delegation tokens, links, and the usage "
+      "of tenants.");
+}
+
+}  // namespace muir::server

@@ -1,0 +1,79 @@
+#include "server/metadata/tiering/store_claim.h"
+
+#include <algorithm>
+
+#include "server/metadata/link_resources.h"
+#include "storage/disk/posix_disk.h"
+#include "storage/stores/file_store.h"
+#include "storage/tiering/remote_records.h"
+
+namespace muir::server {
+namespace {
+
+constexpr const char* kKnownStoreFile = "muir-tiered-store";
+
+// Brokers may mount one directory in different places, and reach one bucket by different endpoints.
+std::string place_of_store(const TieredStore& store) {
+  return store.objects->is_local() ? "/" + store.key_prefix
+                                   : store.description.substr(store.description.find("://") + 3);
+}
+
+}  // namespace
+
+StoreClaim StoreClaim::of(const Uuid& metadata_topic_id, std::string_view restored_mark) {
+  const std::size_t slash = restored_mark.find('/');
+  if (slash == std::string_view::npos) return {metadata_topic_id.to_string(), metadata_topic_id.to_string()};
+  return {std::string(restored_mark.substr(0, slash)), std::string(restored_mark.substr(slash + 1))};
+}
+
+std::optional<StoreClaim> StoreClaim::of(const MetadataImage& image) {
+  const TopicImage* const topic = image.topics.find(StoredTopicView(storage::kRemoteLogMetadataTopic));
+  if (topic == nullptr) return std::nullopt;
+  const ConfigMap& marks = image.configs.of({ConfigResourceType::TOPIC, std::string(kRestoredMark)});
+  return of(topic->id, marks.empty() ? "" : marks.begin()->second);
+}
+
+storage::StoreResult<StoreClaim::Verdict> StoreClaim::check(const TieredStore& store) const {
+  using enum storage::StoreError::Kind;
+  constexpr const char* kRestored = "this cluster is restored, and another one owns the objects";
+  const auto stored = StateEntries::load(*store.objects, folder(store) + "owner");
+  if (!stored && stored.error().kind == damaged) return Verdict{Standing::reader, stored.error().message};
+  if (!stored && stored.error().kind != not_found) return stored.error();
+  if (!stored && is_restored()) return Verdict{Standing::reader, kRestored, true};
+  if (!stored) return Verdict{Standing::unmarked, "the store lacks the objects of this cluster"};
+  const std::string owner = stored->text("owner"), place = stored->text("place");
+  if (owner != name)
+    return Verdict{Standing::reader, is_restored() ? kRestored : "a restored cluster has taken the objects over", true};
+  if (place.empty()) return Verdict{Standing::reader, "the objects were released by `muir tiered release`"};
+  if (place != place_of_store(store)) return Verdict{Standing::reader, "the objects are a copy of those in " + place};
+  return Verdict{Standing::owner};
+}
+
+storage::StoreResult<> StoreClaim::take(const TieredStore& store, bool is_released) const {
+  return StateEntries{{"owner", name}, {"place", is_released ? "" : place_of_store(store)}}.store(
+      *store.objects, folder(store) + "owner");
+}
+
+storage::StoreResult<> remember_store(const std::string& folder, const TieredStore& store) {
+  const auto files = storage::open_file_store(folder);
+  auto stored = StateEntries::load(*files, kKnownStoreFile);
+  StateEntries known = stored ? std::move(*stored) : StateEntries();
+  if (!known.text(store.description).empty()) return {};
+  known.emplace_back(store.description, "used");
+  return known.store(*files, kKnownStoreFile);
+}
+
+// Apache Kafka and earlier releases leave no such file.
+bool knows_store(const BrokerConfig& config, const TieredStore& store) {
+  if (const auto known = StateEntries::load(*storage::open_file_store(config.metadata_log_dir), kKnownStoreFile))
+    return !known->text(store.description).empty();
+  storage::PosixDisk disk;
+  return std::ranges::any_of(config.log_dirs, [&disk](const std::string& dir) {
+    const auto names = disk.list(dir).get();
+    return names && std::ranges::any_of(*names, [](const std::string& one) {
+             return one.starts_with(storage::kRemoteLogMetadataTopic);
+           });
+  });
+}
+
+}  // namespace muir::server
