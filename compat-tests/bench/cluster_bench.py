@@ -24,7 +24,7 @@ from harness.kafka_messages import create_topic
 from harness.paths import ROOT
 from harness.polling import eventually
 from harness.raw_connection import RawConnection
-from meter import cpu_seconds, pids_of
+from harness.meter import cpu_seconds, pids_of
 from subjects import TUNED, fetch_kafka, kafka_sizing, wait_until_deleted
 
 KINDS = ("muir", "kafka")

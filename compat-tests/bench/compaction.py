@@ -20,7 +20,7 @@ from harness.cluster.cluster_state import delete_topic
 from harness.kafka_messages import alter_config, create_topic
 from harness.polling import eventually
 from harness.raw_connection import RawConnection
-from meter import cpu_seconds
+from harness.meter import cpu_seconds
 
 TOPIC_RESOURCE = 2
 SEGMENT_BYTES = 32 << 20

@@ -13,7 +13,7 @@ import time
 import unittest
 
 import cluster_topics
-import meter
+from harness import meter
 from findings import Figure, Findings, ratio_of, replace_block
 from harness.schema_messages import APIS, Codec
 

@@ -25,7 +25,7 @@ from harness.free_ports import free_ports
 from harness.java_jars import jars, java
 from harness.paths import COMPAT, HARNESS
 from harness.polling import eventually
-from meter import metered
+from harness.meter import metered
 from subjects import kafka_sizing
 
 TOPIC, LINK = "bulk", "bench"

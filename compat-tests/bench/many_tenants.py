@@ -26,7 +26,7 @@ from harness.schema_client import Client, errors_in
 from harness.security.raw_login import log_in
 from harness.tenants.belongings import acl, scram_user, topic
 from harness.tenants.hosting import SETTINGS, Host
-from meter import cpu_seconds, resident_mib
+from harness.meter import cpu_seconds, resident_mib
 from ratios import median_interval, order, pairwise
 
 RATIO_MAX = 1.5

@@ -9,7 +9,7 @@ import time
 from harness import many_partitions as many
 from harness.broker_process import Broker
 from harness.raw_connection import RawConnection
-from meter import cpu_seconds
+from harness.meter import cpu_seconds
 from subjects import KAFKA_HEAP, MUIR
 
 RESTARTED_PARTITIONS = 1000

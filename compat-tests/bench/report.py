@@ -25,7 +25,7 @@ import stock_clients
 from findings import Findings, benchmark, number, parser_for, tell
 from harness.cluster.cluster import Cluster
 from harness.paths import ROOT
-from meter import Usage, metered, pids_of
+from harness.meter import Usage, metered, pids_of
 from report_page import (HIGHEST_POINT, IDLE_RATE, KAFKA, MAIN_RATE, MUIR, P99_MS_MAX, PARTITIONS, REAL_POINT, REAL_RATE, idle_point,
                          rate_point, read_point)
 from steady_machine import write_back

@@ -20,7 +20,7 @@ import ratios
 from findings import Figure, Findings, Slices, benchmark, column, kernel_share, number, parser_for, ratio_of, tell
 from harness.cluster.cluster import Cluster, Node, kill_all
 from harness.cluster.cluster_state import active_controller
-from meter import metered, pids_of, resident_mib
+from harness.meter import metered, pids_of, resident_mib
 from steady_machine import write_back
 from subjects import MUIR, BenchFailed
 

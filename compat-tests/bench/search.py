@@ -15,7 +15,7 @@ from harness.broker_process import muir_program
 from harness.console_node import ConsoleNode
 from harness.fake_registry import FakeRegistry, framed
 from harness.record_batch import record_batch, varint
-from meter import cpu_seconds
+from harness.meter import cpu_seconds
 
 PARTITIONS, BATCH_RECORDS, PRODUCE_RATE = 4, 1000, 2000
 FIELDS = ("customer", "city", "product", "status", "note")

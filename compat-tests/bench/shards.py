@@ -8,7 +8,7 @@ import sys
 
 import ratios
 from findings import Findings, benchmark, column, kernel_share, parser_for, ratio_of, tell
-from meter import metered
+from harness.meter import metered
 from subjects import BrokerSubject
 
 CONNECTIONS = PARTITIONS = 64

@@ -14,7 +14,7 @@ import stock_clients
 from findings import benchmark, column, kernel_share, parser_for, ratio_of
 from harness.record_batch import record_batch
 from harness.schema_client import Client
-from meter import pids_of, resident_mib
+from harness.meter import pids_of, resident_mib
 from report_page import KAFKA, MUIR, REAL_RATE
 from subjects import fetch_kafka, kafka_sizing
 

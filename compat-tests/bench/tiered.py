@@ -25,7 +25,7 @@ from harness.polling import eventually
 from harness.s3_mock import S3Mock
 from harness.test_cache import kafka_jars, step
 from harness.tiering import EARLIEST_LOCAL, Topic, objects_in
-from meter import metered
+from harness.meter import metered
 from subjects import MUIR, BrokerSubject, kafka_sizing
 
 CPU_RATIO_MAX, READ_TIME_RATIO_MAX, P99_RATIO_MAX, IN_SYNC_SECONDS_MAX = 0.4, 2, 1.3, 5

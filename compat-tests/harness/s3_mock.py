@@ -30,6 +30,7 @@ class MockRequest:
     target: str
     headers: dict[str, str]  # The names are in lower case.
     body: bytes
+    client_port: int = 0
 
     def __post_init__(self) -> None:
         path, _, query = self.target.partition("?")
@@ -91,6 +92,7 @@ class MockHandler(http.server.BaseHTTPRequestHandler):
     def serve(self) -> None:
         size = int(self.headers.get("Content-Length", 0))
         request = MockRequest(self.command, self.path, {name.lower(): text for name, text in self.headers.items()}, self.rfile.read(size))
+        request.client_port = self.client_address[1]
         if len(request.body) < size:
             return
         self.server.requests.append(request if size < 4096 else dataclasses.replace(request, body=b""))

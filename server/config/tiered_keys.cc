@@ -102,6 +102,8 @@ Fate fate_in_tiered_storage(const ConfigMap& given, std::string_view name) {
   if (!name.starts_with(prefix)) return waiting;
   for (const char* const key : {"num.partitions", "replication.factor", "retention.ms", "min.isr"})
     if (name == prefix + "remote.log.metadata.topic." + key) return honoured;
+  for (const char* const part : {".ssl.", ".sasl."})
+    if (name.find(part) != std::string_view::npos) return honoured;
   return no_meaning;
 }
 

@@ -23,6 +23,9 @@ constexpr std::size_t kStep = 32;
 constexpr std::size_t kSizes = 128;               // Frames of up to 4 KiB are kept,
 constexpr std::size_t kKeptPerSize = 128 * 1024;  // up to so many bytes of each size: those of a loop turn.
 
+// Frames of other threads and of past peaks would pile up, and each keeps a page of the heap in use.
+constexpr std::size_t kReturnsPerRelease = 32'768;
+
 struct FreeFrame {
   FreeFrame* next;
 };
@@ -36,12 +39,7 @@ class FramePool {
  public:
   ~FramePool() {
     is_gone_ = true;
-    for (Kept& kept : by_size_) {
-      while (FreeFrame* const frame = kept.first) {
-        kept.first = frame->next;
-        ::operator delete(frame);
-      }
-    }
+    release_all();
   }
 
   void* take(std::size_t size) {
@@ -54,6 +52,7 @@ class FramePool {
   }
 
   void give_back(void* memory, std::size_t size) noexcept {
+    if (++returned_count_ % kReturnsPerRelease == 0) release_all();
     Kept& kept = by_size_[size];
     if (is_gone_ || kept.bytes >= kKeptPerSize) return ::operator delete(memory);
     kept.bytes += (size + 1) * kStep;
@@ -67,6 +66,17 @@ class FramePool {
   }
 
  private:
+  void release_all() noexcept {
+    for (Kept& kept : by_size_) {
+      while (FreeFrame* const frame = kept.first) {
+        kept.first = frame->next;
+        ::operator delete(frame);
+      }
+      kept.bytes = 0;
+    }
+  }
+
+  std::size_t returned_count_ = 0;
   std::array<Kept, kSizes> by_size_;
   bool is_gone_ = false;  // Other objects of the thread may be destroyed later, and free frames.
 };

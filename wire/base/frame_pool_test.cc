@@ -55,12 +55,18 @@ TEST(FramePool, KeepsABoundedAmount) {
   for (int i = 0; i < 10'000; ++i) frames.push_back(allocate_frame(500));
   const std::size_t of_other_sizes = kept_frame_bytes();
   for (void* frame : frames) free_frame(frame, 500);
-  EXPECT_LE(kept_frame_bytes() - of_other_sizes, 128u * 1024);
+  EXPECT_LE(kept_frame_bytes(), of_other_sizes + 128u * 1024);
 }
 
 TEST(FramePool, AFrameMayBeFreedOnAnotherThread) {
   void* const frame = allocate_frame(300);
   std::thread([frame] { free_frame(frame, 300); }).join();
+}
+
+TEST(FramePool, ReleasesSizesThatAreNoLongerUsed) {
+  free_frame(allocate_frame(3000), 3000);
+  for (int i = 0; i < 40'000; ++i) free_frame(allocate_frame(32), 32);
+  EXPECT_LE(kept_frame_bytes(), 32u);
 }
 
 }  // namespace

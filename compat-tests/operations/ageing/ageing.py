@@ -20,16 +20,16 @@ import tempfile
 import time
 from collections.abc import Iterator
 
-from bench.meter import cpu_seconds
-from churn import DAY_MS, PLACED, churn
 from harness import tiering
 from harness.broker_process import Broker, muir_program
 from harness.cluster.cluster import Cluster, Node
 from harness.exposition import get
 from harness.free_ports import free_ports
+from harness.meter import cpu_seconds
 from harness.schema_client import Client
 from harness.tenants.hosting import Host
 from harness.test_cache import step
+from operations.ageing.churn import DAY_MS, PLACED, churn
 
 ROUND_SECONDS, ROUND_HOURS, RESTART_ROUNDS = 3600 / 1460, 6, 20
 GROWTH_MAX = 1.1

@@ -29,6 +29,7 @@ from harness.raw_connection import RawConnection
 from harness.schema_client import Client
 from harness.security.certificate_maker import CertificateMaker
 from harness.tenants.belongings import LONG_MS, Objects, add_partitions, first_heartbeat
+from harness.tiering import METADATA_TOPIC_KEYS, Topic, file_store
 from operations.monitoring import workload
 from operations.monitoring.cluster_workload import TRANSACTION_KEY, coordinator_of
 
@@ -191,11 +192,23 @@ def remove_key(cluster: Cluster, prometheus: Prometheus, key: pathlib.Path) -> N
     prometheus.expect("EncryptionKeyUnavailable")
 
 
+def lose_store(cluster: Cluster, prometheus: Prometheus, store: pathlib.Path) -> None:
+    with contextlib.closing(Topic(cluster.node(1).address, "tiered")) as topic:
+        topic.create().fill_store(3)
+        store.rename(store.with_name("lost"))
+        topic.fill(2)
+        eventually("reads fail", lambda: topic.fetch(0) and "TieredRecordsUnreadable" in prometheus.firing(), SECONDS_MAX, 0.5)
+        prometheus.expect("TieredUploadsStalled", "TieredRecordsUnreadable")
+        topic.delete()
+
+
 def run(folder: pathlib.Path, small_disk: pathlib.Path) -> None:
     cluster, ports, spare = Cluster(folder), free_ports(4), folder / "spare"
     for node, port in zip(cluster.nodes, ports[:3], strict=True):
         node.settings = {"muir.admin.listener": str(port), "offsets.topic.num.partitions": "1",
-                         "transaction.state.log.num.partitions": "1", "transaction.state.log.replication.factor": "2"}
+                         "transaction.state.log.num.partitions": "1", "transaction.state.log.replication.factor": "2",
+                         "remote.log.manager.task.interval.ms": "300", f"{METADATA_TOPIC_KEYS}num.partitions": "1",
+                         **file_store(folder / "store")}
     for node, directory in ((cluster.node(1), small_disk / "logs"), (cluster.node(3), spare)):
         node.file.write_text(node.file.read_text() + f"log.dirs={node.data},{directory}\n")
         node.format_for(cluster.cluster_id, ["--ignore-formatted", "--no-initial-controllers"])
@@ -217,6 +230,7 @@ def run(folder: pathlib.Path, small_disk: pathlib.Path) -> None:
         proxy.reload({**proxy.settings, "muir.tenant.shop.secret": "0123456789abcdef", "muir.tenant.shop.ssl.truststore.certificates":
                       re.findall("-+BEGIN CERTIFICATE.*?END CERTIFICATE-+", ending)[0]})
         prometheus.expect("TenantCertificateExpiresSoon")
+        lose_store(cluster, prometheus, folder / "store")
         inject_faults(cluster, prometheus, proxy, small_disk, spare)
         assert prometheus.fired == set(re.findall(r"alert: (?!Link)(\w+)", (FILES / "alerts.yml").read_text())), prometheus.fired
         eventually("the node says so", lambda: get(f"http://127.0.0.1:{ports[2]}/healthz") == (503, "a log directory is offline\n"))

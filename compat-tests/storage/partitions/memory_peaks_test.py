@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""A broker's memory follows its present work: many clients that list all topics, and producers that expire."""
+"""A broker's memory follows its present work: the formula, many clients that list all topics, and producers that expire."""
 
+import contextlib
 import pathlib
 import re
 import tempfile
@@ -9,11 +10,14 @@ import unittest
 
 from harness import many_partitions as many
 from harness.broker_process import Broker
+from harness.exposition import scrape
+from harness.free_ports import free_ports
 from harness.kafka_messages import alter_broker_config
+from harness.paths import ROOT
 from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
-from harness.schema_client import request_frame
+from harness.schema_client import Client, request_frame
 
 TOPICS = many.topics_of(1000, 10)
 CLIENTS, PRODUCERS = 400, 100
@@ -23,6 +27,8 @@ class MemoryPeaks(unittest.TestCase):
     def setUp(self) -> None:
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.broker = Broker(folder, "muir", {"muir.shards": "2", "producer.id.expiration.check.interval.ms": "500"})
+        self.broker.settings |= {"muir.admin.listener": str(free_ports(1)[0]), "offsets.topic.replication.factor": "1",
+                                 "log.retention.ms": "-1"}
         self.addCleanup(self.broker.kill)
         self.broker.start()
         self.connection = self.connect()
@@ -34,6 +40,46 @@ class MemoryPeaks(unittest.TestCase):
 
     def memory(self, field: str) -> int:
         return int(re.findall(rf"{field}:\s*(\d+)", pathlib.Path(f"/proc/{self.broker.process.pid}/status").read_text())[0]) << 10
+
+    def test_the_formula_of_the_manual(self) -> None:
+        rows = re.findall(r"(?m)^\| `(\w+)` \|.*\| ([\d,]+) \|$", (ROOT / "docs/operate/capacity.md").read_text(encoding="utf-8"))
+        sizes = {part: int(size.replace(",", "")) for part, size in rows}
+        heaps, counts = [self.memory("RssAnon")], {}
+
+        def check(**added: int) -> None:
+            expected = sum(count * sizes[part] for part, count in added.items())
+            eventually(lambda: f"{added} take about {expected} bytes, not {self.memory('RssAnon') - heaps[-1]}",
+                       lambda: 0.4 * expected < self.memory("RssAnon") - heaps[-1] < expected + (1 << 20), 120)
+            heaps.append(self.memory("RssAnon"))
+            counts.update(added)
+
+        def write(weeks_ago: int, producer: int) -> None:
+            batch = record_batch([b"x"], round((time.time() - weeks_ago * 8 * 86400) * 1000), (producer, 0, 0))
+            many.produce(self.connection, TOPICS, lambda *_: batch)
+
+        self.assertLess(heaps[0], sizes["other"] + 1000 * (sizes["metadata"] + sizes["replicas"] + sizes["segments"]))
+        for number in range(20):
+            self.assertFalse(many.create(self.connection, [(f"more-{number}", 100)]))
+            many.wait_until_open(self.connection, [(f"more-{number}", 100)])
+        check(metadata=2000, replicas=2000, segments=2000)
+        for weeks_ago in range(5, -1, -1):
+            write(weeks_ago, -1)
+        check(segments=5000)
+        for producer in range(PRODUCERS):
+            write(0, producer)
+        check(producers=1000 * PRODUCERS)
+        client = self.enterContext(contextlib.closing(Client(self.broker.address)))
+        client.must("FindCoordinator", 0, key="group")
+        offsets = [{"name": name, "partitions": [{"partition_index": index} for index in range(count)]} for name, count in TOPICS]
+        for group in range(100):
+            client.must("OffsetCommit", 8, group_id=str(group), topics=offsets)
+        check(offsets=100_000)
+        for _ in range(900):
+            self.connect().call(request_frame("ApiVersions", 0))
+        check(connections=900)
+        metrics = scrape(int(self.broker.settings["muir.admin.listener"]))
+        for part, count in (counts | {"metadata": 3000, "replicas": 3000, "segments": 8000}).items():
+            self.assertAlmostEqual(metrics.total("muir_heap_bytes", part=part) / count / sizes[part], 1, msg=part, delta=0.05)
 
     def test_lists_of_all_topics_are_not_built_side_by_side(self) -> None:
         request = request_frame("Metadata", 7, topics=None)

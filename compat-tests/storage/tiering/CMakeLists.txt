@@ -12,3 +12,5 @@ muir_compat_test(tiering/restore 600 ${Python3_EXECUTABLE} ${HERE}/restore_test.
 muir_compat_test(tiering/settings 600 ${Python3_EXECUTABLE} ${HERE}/settings_test.py)
 muir_compat_test(tiering/stores 600 ${Python3_EXECUTABLE} ${HERE}/stores_test.py S3 DiskCache)
 muir_compat_test(tiering/credentials 600 ${Python3_EXECUTABLE} ${HERE}/credentials_test.py)
+muir_compat_test(tiering/ownership 600 ${Python3_EXECUTABLE} ${HERE}/ownership_test.py Owners Metadata Starts FullDisk)
+muir_compat_test(tiering/drill 600 ${Python3_EXECUTABLE} ${HERE}/drill_test.py OnMock)

@@ -19,7 +19,7 @@ from harness.polling import eventually
 from harness.s3_mock import S3Mock
 from harness.tenants.hosting import Host
 from harness.tiering import EARLIEST_LOCAL, LATEST
-from restore_test import RestoreCase, run_tiered
+from storage.tiering.restore_case import RestoreCase, run_tiered
 
 SECRETS_KEY = "muir.tiered.secrets.key.file"
 LOGIN = ["-Xsecurity.protocol=SASL_PLAINTEXT", "-Xsasl.mechanism=SCRAM-SHA-256", "-Xsasl.username=shop", "-Xsasl.password=pass-word"]
@@ -69,7 +69,8 @@ class OnMock(RestoreCase):
 
     def test_a_client_of_a_tenant_continues_at_the_offset_of_its_group(self) -> None:
         def consume(count: int) -> list[str]:
-            return str(kcat(host.addresses["LOGIN"], *LOGIN, "-Xauto.offset.reset=earliest", f"-c{count}", "-f%o ", "-Gbills", "orders")).split()
+            options = [*LOGIN, "-Xauto.offset.reset=earliest", f"-c{count}", "-f%o ", "-Gbills", "orders"]
+            return str(kcat(host.addresses["LOGIN"], *options)).split()
 
         def run(*words: str) -> str:
             done = muir(*words, "-b", host.broker.address)
@@ -82,10 +83,9 @@ class OnMock(RestoreCase):
             "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS"}
         host = Host(self.replace_by_one_node(settings | {"log.retention.ms": "9000000000"}, store))
         host.broker.start()
-        host.create("acme", "encryption=true", "listeners=LOGIN", "super.users=User:shop")
+        host.tenant("create", "acme", "--user=shop", "--set=encryption=true", "--set=listeners=LOGIN", given="pass-word")
         (self.folder / "password").write_text("pass-word")
-        for user in ["shop", "--tenant=acme"], ["staff-user"]:
-            run("user", "set", *user, "--mechanism=SCRAM-SHA-256", f"--password-file={self.folder}/password")
+        run("user", "set", "staff-user", "--mechanism=SCRAM-SHA-256", f"--password-file={self.folder}/password")
         orders = self.topic("acme_aes_orders").create({"max.message.bytes": "54321"}, [[1]] * 6)
         run("config", "delete", "--topic", orders.name, "retention.ms")
         orders.fill(4)

@@ -16,6 +16,7 @@ class Outages(TieredCase):
     def start(self, settings: dict[str, str] | None = None) -> None:
         self.s3 = self.enterContext(S3Mock())
         self.broker = self.start_broker(settings, self.s3.settings())
+        eventually("the store has an owner", lambda: any(key.endswith("/owner") for key in self.s3.keys()))
 
     def stored(self) -> list[int]:
         """Returns the start offset of each attempt to upload that has any object."""
@@ -104,6 +105,7 @@ class Outages(TieredCase):
             topic.fill(1)
             Transaction(topic, f"later-{number}").send().end(False)
         topic.fill_store(2)
+        self.s3.requests.clear()
         aborted = topic.fetch_records(0, isolation_level=1).aborted_transactions
         self.assertEqual(aborted, [{"producer_id": long.producer_id, "first_offset": 0}])
         self.assertLessEqual(len(self.requested("GET", ".indexes")), 2)  # Those of the records and of the marker.

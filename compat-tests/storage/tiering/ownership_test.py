@@ -7,20 +7,20 @@ import subprocess
 import time
 import unittest
 
-from bench.meter import cpu_seconds
 from harness import private_machine, tiering
 from harness.broker_process import Broker
 from harness.cluster.cluster import Cluster
 from harness.disk.marked_records import muir
 from harness.free_ports import free_ports
 from harness.kafka_messages import produce
+from harness.meter import cpu_seconds
 from harness.polling import eventually
 from harness.record_batch import record_batch
 from harness.s3_mock import S3Mock, failure
 from harness.tiered_case import KEEPS_LOCAL, let_tasks_run, local_segments, metric
 from harness.tiering import EARLIEST, EARLIEST_LOCAL, LATEST_TIERED, METADATA_TOPIC, Topic, objects_in
-from metadata_records import DELETE_FINISHED, DELETE_STARTED, finished_upload, segments_of
-from restore_test import RestoreCase
+from storage.tiering.metadata_records import DELETE_FINISHED, DELETE_STARTED, finished_upload, segments_of
+from storage.tiering.restore_case import RestoreCase
 
 
 def wait_for_trouble(node: Broker, pattern: str) -> None:

@@ -13,46 +13,10 @@ from harness.disk.marked_records import TENANT, TOPIC, create_tenant, key_settin
 from harness.polling import eventually
 from harness.s3_mock import S3Mock
 from harness.tiering import EARLIEST_LOCAL, LATEST, LATEST_TIERED, Topic, Transaction, objects_in, value_at
-from harness.tiered_case import KEEPS_LOCAL, UNCLEAN, TieredCase, let_tasks_run
+from harness.tiered_case import KEEPS_LOCAL, UNCLEAN, let_tasks_run
+from storage.tiering.restore_case import RestoreCase, run_tiered
 
 QUICK = {"broker.heartbeat.interval.ms": "100", "replica.fetch.backoff.ms": "50"}
-
-
-def run_tiered(verb: str, node: Broker, *options: str) -> subprocess.CompletedProcess[str]:
-    return muir("tiered", verb, str(node.file), *(f"--override={key}={value}" for key, value in node.settings.items()), *options)
-
-
-class RestoreCase(TieredCase):
-    def lose_all_nodes(self) -> None:
-        while self.brokers:
-            node = self.brokers.pop()
-            node.kill()
-            shutil.rmtree(node.directory)
-
-    def replace_by_one_node(self, settings: dict[str, str] | None = None, store: dict[str, str] | None = None) -> Broker:
-        self.lose_all_nodes()
-        node = self.new_broker(settings, store)
-        node.format()
-        return node
-
-    def restore(self, node: Broker, *options: str) -> str:
-        done = run_tiered("restore", node, "--execute", *options)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        return done.stdout
-
-    def tiered(self, verb: str, node: Broker, *options: str, status: int = 0) -> str:
-        """Runs a command for the node's running cluster."""
-        done = run_tiered(verb, node, "-b", node.address, *options)
-        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
-        return " ".join((done.stdout + done.stderr).split())
-
-    def take_over(self, node: Broker) -> None:
-        self.tiered("take-over", node, "--execute", "--force")
-
-    def assert_rejected(self, node: Broker, reason: str, *options: str) -> None:
-        done = run_tiered("restore", node, "--execute", *options)
-        self.assertEqual(done.returncode, 1)
-        self.assertIn(reason, done.stdout + done.stderr)
 
 
 class Clusters(RestoreCase):

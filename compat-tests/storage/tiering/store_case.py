@@ -52,6 +52,7 @@ class StoreCase(TieredCase):
     def prepare(self, settings: dict[str, str], variables: Mapping[str, str] | None) -> None:
         if self.node.process:
             self.node.stop()
+        (self.node.data / "muir-tiered-store").write_bytes(b"muir-state-1\n" + bytes(4))  # Makes each store a new one.
         self.node.settings = tiering.quick_settings() | settings
         sanitizers = {name: value for name, value in os.environ.items() if "SAN_OPTIONS" in name}
         self.node.environment = {"HOME": str(self.folder), **sanitizers, **NO_CLOUD, **(variables or {})}

@@ -34,7 +34,9 @@ class S3(StoreCase):
         self.s3.page_size = 2
         self.s3.intercept = lambda request: failure(403, "AccessDenied") if not request.key and "uploads" in request.query else None
         self.starts(self.s3.settings(ODD_PREFIX) | SMALL_PARTS | {f"{STORAGE}s3.storage.class": "STANDARD_IA"})
-        self.assertEqual((len(self.s3.connections), self.s3.keys()), (1, []), "the probe reuses its connection, and leaves nothing")
+        eventually("the store has an owner", lambda: any(key.endswith("/owner") for key in self.s3.keys()))
+        self.assertFalse([key for key in self.s3.keys() if "/muir-clusters/" not in key], "the probe leaves nothing")
+        self.assertEqual(len({one.client_port for one in self.s3.requests if "muir-probe-" in one.key}), 1, "it reuses its connection")
         self.assertTrue(self.has_libcurl())
         self.round_trip(self.s3.keys)
         creations = [one for one in self.s3.requests if one.method in ("PUT", "POST") and "uploadId" not in one.query]

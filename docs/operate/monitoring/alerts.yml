@@ -147,6 +147,24 @@ groups:
         annotations:
           summary: Connections of the proxy {{ $labels.instance }} to {{ $labels.broker }} fail ({{ $labels.reason }}).
           description: Look at that broker, and at the proxy's log.
+      - alert: TieredUploadsStalled
+        expr: >-
+          kafka_server_brokertopicmetrics_remotecopylagsegments{topic=""} > 0
+          and increase(kafka_server_brokertopicmetrics_remotecopyerrors_total{topic=""}[5m]) > 0
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: The broker {{ $labels.instance }} fails to upload {{ $value }} segments.
+          description: Its disks fill up. muir cluster health has the cause.
+      - alert: TieredRecordsUnreadable
+        expr: muir_troubles{kind=~"tiered-gap|tiered-read"} > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: The broker {{ $labels.instance }} cannot read records in the tiered store.
+          description: Check the store, and run muir tiered check.
       - alert: LinkLagging
         expr: muir_link_lag_seconds > 300
         for: 5m

@@ -44,7 +44,7 @@ Task<void> StoreWatch::check_owner() {
     const std::string folder = context_.settings.local_folder;
     const auto remember = [&] { std::ignore = remember_store(folder, store); };
     if (problem.empty())
-      log_info("This cluster owns its objects", field("store", store.description), field("lineage", claim->lineage));
+      log_info("Checked the tiered store", field("store", store.description), field("lineage", claim->lineage));
     if (verdict && verdict->standing != unmarked) co_await pool_.run_paid(remember);
   }
   is_checking_ = false;

@@ -15,6 +15,8 @@ class StoreWatch {
   // Lets local retention remove the segments that are due, as far as the store has them.
   Task<void> free_segments(std::shared_ptr<TieredReplica> replica, ReplicaView view);
 
+  bool has_problem() const { return logged_problem_ && !logged_problem_->empty(); }
+
  private:
   static constexpr std::size_t kThreads = 3;
 

@@ -145,6 +145,8 @@ Task<void> Tiering::tend(ReplicaPtr replica, Instant began) {
     context_.tasks.spawn("free local segments", watch_.free_segments(replica, *view));
   if (!view->next_upload_bytes || !context_.is_owner)
     troubles().clear(Job::tiered_upload, subject_of(replica->partition));
+  if (view->is_leader && view->next_upload_bytes && watch_.has_problem() && !context_.is_owner)
+    context_.count(replica->partition.topic, &TieringCounts::copy_errors);
   if (!view->is_leader || !context_.is_owner) co_return;
   if (view->next_upload_bytes && !replica->is_uploading) context_.tasks.spawn("upload", uploader_.run(replica));
   co_await remover_.expire(replica, std::move(*view));

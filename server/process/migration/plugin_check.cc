@@ -74,7 +74,8 @@ void check_tiered_store(const BrokerConfig& config, Findings& findings) {
   const auto store = open_tiered_store(config);
   if (!findings.require(store, kKey, remedy_for_key(kKey))) return;
   for (const std::string& problem : {store->credentials_problem, store->cache_problem})
-    if (!problem.empty()) findings.require(ConfigResult<>(invalid_config(problem)), kKey, "Let Muir's user use this path.");
+    if (!problem.empty())
+      findings.require(ConfigResult<>(invalid_config(problem)), kKey, "Let Muir's user use this path.");
   findings.require(load_metadata_security(config), "remote.log.metadata.manager.listener.name",
                    "Correct it, or remove it and let the brokers' principal use __remote_log_metadata.");
   findings.add({Level::works, kKey, fmt::format("Aiven's plug-in is built in. The store is {}.", store->description)});
