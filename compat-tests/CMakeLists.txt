@@ -170,6 +170,7 @@ muir_compat_test(handler-files 60 ${BROKER} run -- ${Python3_EXECUTABLE} ${CMAKE
 set_property(TEST compat/handler-files APPEND PROPERTY LABELS tidy)
 muir_compat_test(many-partitions 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/partitions/many_partitions_test.py)
 muir_compat_test(memory-peaks 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/partitions/memory_peaks_test.py)
+muir_compat_test(placement 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/storage/partitions/placement_test.py)
 muir_compat_test(released-settings 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/released_settings_test.py)
 muir_compat_test(start-up 240 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/start_up_test.py)
 muir_compat_test(connection-limits 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/input/connection_limits_test.py)

@@ -18,7 +18,8 @@ ConfigResult<std::vector<ShardPlacement>> parse_shard_placement(const std::vecto
       return wrong("Each entry must be topic id:partition:shard");
     const auto id = Uuid::parse(topic);
     if (!id) return wrong("It must begin with the id of a topic, which `muir topic describe` shows");
-    if (shard >= shards.value_or(0)) return wrong("muir.shards must be set, and be above the number of the shard");
+    if (!shards) return wrong("It needs muir.shards");
+    if (shard >= *shards) return wrong("Shards count from 0, so the last one is " + std::to_string(*shards - 1));
     if (!placed.emplace(*id, partition).second) return wrong("Another entry has the same partition");
     all.push_back({*id, PartitionId{partition}, static_cast<std::size_t>(shard)});
   }

@@ -63,6 +63,19 @@ ConfigResult<TieredStore> open_probed_store(const BrokerConfig& config) {
   return store;
 }
 
+void log_placement(const BrokerConfig& config, const MetadataImage& image) {
+  for (const ShardPlacement& one : config.muir_shards_placement) {
+    const TopicImage* const topic = image.topics.find(one.topic_id);
+    const auto partition = field("partition", one.partition.value);
+    if (topic == nullptr || topic->partition(one.partition) == nullptr) {
+      log_warn("muir.shards.placement names an unknown partition", field("topic_id", one.topic_id.to_string()),
+               partition);
+    } else {
+      log_info("Placed a partition", field("topic", topic->name.name), partition, field("shard", one.shard));
+    }
+  }
+}
+
 TransferOwner transfer_owner_of(const Services& services, const std::string& topic) {
   const TenantSet* const tenants = services.tenants == nullptr ? nullptr : services.tenants->current();
   const auto tenant = tenants == nullptr ? nullptr : tenants->owner_of(topic);
@@ -240,6 +253,7 @@ Task<ConfigResult<>> BrokerServer::start(std::vector<Endpoint> advertised) {
   replicas_.set_broker_epoch(lifecycle_.epoch());
   auto loaded = co_await load();
   if (!loaded) co_return loaded;
+  log_placement(*shared_.config, *shared_.publisher.published());
   replicas_.start();
   share_coordinator_.start();
   co_return ConfigResult<>{};

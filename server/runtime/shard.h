@@ -107,10 +107,10 @@ class Shard {
   // Returns this shard's only object of a type, which the first call creates.
   template <class T>
   T& local() {
-    static char key;
+    static constexpr char kKey = 0;  // Its address stands for the type.
     for (const auto& [known, object] : locals_)
-      if (known == &key) return *static_cast<T*>(object.get());
-    return *static_cast<T*>(locals_.emplace_back(&key, std::make_shared<T>()).second.get());
+      if (known == &kKey) return *static_cast<T*>(object.get());
+    return *static_cast<T*>(locals_.emplace_back(&kKey, std::make_shared<T>()).second.get());
   }
 
   // Calls `hook` at the end of this loop turn.  Several calls in one turn have the effect of one.

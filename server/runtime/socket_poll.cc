@@ -53,14 +53,20 @@ void SocketPoll::wake_up() {
 void SocketPoll::wait(std::optional<Instant::duration> sleep, std::mutex* held) {
   std::array<epoll_event, kEventsPerTurn> events;
   const int timeout = news_.empty() ? to_timeout(sleep) : 0;
-  cleared_targets_.clear();
+  unwatched_.clear();
   if (held != nullptr) held->unlock();
   const int count = wait_for_events(epoll_fd_, events, timeout);
   if (held != nullptr) held->lock();
   for (int i = 0; i < count; ++i) {
     const epoll_event& event = events[static_cast<std::size_t>(i)];
-    auto* const target = static_cast<WatchedSocket**>(event.data.ptr);
-    if (target != nullptr && *target != nullptr) (*target)->happened(event.events);
+    auto* const socket = static_cast<WatchedSocket*>(event.data.ptr);
+    if (socket == nullptr) continue;
+    if (const auto gone = unwatched_.find(socket); gone == unwatched_.end()) {
+      socket->happened(event.events);
+    } else if (gone->second) {  // The event may be of either, so epoll has to report the new one again.
+      unwatch(*socket);
+      socket->join_poll(*this);
+    }
   }
 }
 

@@ -3,10 +3,9 @@
 #include <coroutine>
 #include <cstddef>
 #include <cstdint>
-#include <memory>
+#include <map>
 #include <mutex>
 #include <optional>
-#include <vector>
 
 #include <boost/intrusive/list.hpp>
 
@@ -81,8 +80,8 @@ class WatchedSocket
   void wake();
 
   SocketPoll* poll_;
-  std::unique_ptr<WatchedSocket*> target_;  // The events of epoll point here.
   int fd_;
+  bool is_watched_ = false;
   bool is_readable_ = false;
   bool is_writable_ = true;
   bool has_ended_ = false;  // The peer has closed its side, or the connection has failed.
@@ -127,8 +126,9 @@ class SocketPoll {
 
   int epoll_fd_;
   int wake_fd_;
-  Sockets news_;                                                  // Sockets with a wait that can end.
-  std::vector<std::unique_ptr<WatchedSocket*>> cleared_targets_;  // A wait in progress may still have their events.
+  Sockets news_;  // Sockets with a wait that can end.
+  // A wait in progress may have events for these sockets.  The value says whether a new one has the same address.
+  std::map<const WatchedSocket*, bool> unwatched_;
 };
 
 }  // namespace muir::server

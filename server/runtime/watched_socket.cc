@@ -84,17 +84,17 @@ void WatchedSocket::wake() {
 bool SocketPoll::watch(WatchedSocket& socket) {
   epoll_event event{};
   event.events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET;
-  socket.target_ = std::make_unique<WatchedSocket*>(&socket);
-  event.data.ptr = static_cast<void*>(socket.target_.get());
+  event.data.ptr = &socket;
+  socket.is_watched_ = true;
+  if (const auto gone = unwatched_.find(&socket); gone != unwatched_.end()) gone->second = true;
   return ::epoll_ctl(epoll_fd_, EPOLL_CTL_ADD, socket.fd(), &event) == 0;
 }
 
 // Closing the descriptor would not remove it from epoll while a new child process has a copy.
 void SocketPoll::unwatch(WatchedSocket& socket) {
-  if (!socket.target_) return;
+  if (!std::exchange(socket.is_watched_, false)) return;
   ::epoll_ctl(epoll_fd_, EPOLL_CTL_DEL, socket.fd(), nullptr);
-  *socket.target_ = nullptr;
-  cleared_targets_.push_back(std::move(socket.target_));
+  unwatched_[&socket] = false;
 }
 
 void SocketPoll::has_news(WatchedSocket& socket) {

@@ -1,6 +1,7 @@
 #include "storage/log/resume_points.h"
 
 #include <array>
+#include <map>
 
 #include "storage/disk/atomic_file.h"
 #include "storage/log/log_state.h"
@@ -23,12 +24,50 @@ constexpr std::array kPointFields{&ResumePoint::base_offset,
                                   &ResumePoint::abort_checksum,
                                   &ResumePoint::max_timestamp,
                                   &ResumePoint::offset_of_max_timestamp};
-constexpr std::size_t kPointVersionAt = 4, kPointFieldsAt = 8,
-                      kPointProducersAt = kPointFieldsAt + 8 * kPointFields.size();
+constexpr std::size_t kPointVersionAt = 4, kPointFieldsAt = 8;
+constexpr std::size_t kBatchCountAt = kPointFieldsAt + 8 * kPointFields.size(), kPointBatchesAt = kBatchCountAt + 4;
+constexpr std::size_t kPointBatchBytes = 32;
+
+// A snapshot has only the last batch of each producer, but a client may repeat five.
+void encode_batches(const ProducerState& producers, OwnedBytes& bytes) {
+  for (const auto& [id, entry] : producers.producers()) {
+    for (const BatchMetadata& batch : entry.batches()) {
+      std::byte* const at = &*bytes.insert(bytes.end(), kPointBatchBytes, std::byte{0});
+      store_big_endian(at, id.value);
+      store_big_endian(at + 8, batch.last_sequence);
+      store_big_endian(at + 12, batch.last_offset.value);
+      store_big_endian(at + 20, batch.offset_delta);
+      store_big_endian(at + 24, batch.timestamp);
+    }
+  }
+  store_big_endian(&bytes[kBatchCountAt],
+                   static_cast<std::uint32_t>((bytes.size() - kPointBatchesAt) / kPointBatchBytes));
+}
+
+void decode_batches(ByteView bytes, std::vector<ProducerEntry>& producers) {
+  std::multimap<std::int64_t, BatchMetadata> batches;
+  for (; !bytes.empty(); bytes = bytes.subspan(kPointBatchBytes))
+    batches.emplace(
+        load_big_endian<std::int64_t>(bytes.data()),
+        BatchMetadata{load_big_endian<std::int32_t>(&bytes[8]), Offset{load_big_endian<std::int64_t>(&bytes[12])},
+                      load_big_endian<std::int32_t>(&bytes[20]), load_big_endian<std::int64_t>(&bytes[24])});
+  for (ProducerEntry& entry : producers) {
+    const ProducerEntry stored = std::exchange(entry, {});
+    for (auto [batch, end] = batches.equal_range(stored.producer_id.value); batch != end; batch = batches.erase(batch))
+      entry.add_batch(stored.producer_epoch, batch->second);
+    entry.producer_id = stored.producer_id;
+    entry.producer_epoch = stored.producer_epoch;
+    entry.coordinator_epoch = stored.coordinator_epoch;
+    entry.last_timestamp = stored.last_timestamp;
+    entry.current_txn_first_offset = stored.current_txn_first_offset;
+  }
+}
 
 OwnedBytes encode_point(const ResumePoint& point, const ProducerState& producers) {
-  OwnedBytes bytes = encode_producer_snapshot(producers);
-  bytes.insert(bytes.begin(), kPointProducersAt, std::byte{0});
+  OwnedBytes bytes(kPointBatchesAt);
+  encode_batches(producers, bytes);
+  const OwnedBytes snapshot = encode_producer_snapshot(producers);
+  bytes.insert(bytes.end(), snapshot.begin(), snapshot.end());
   for (std::size_t i = 0; i < kPointFields.size(); ++i)
     store_big_endian(&bytes[kPointFieldsAt + 8 * i], point.*kPointFields[i]);
   store_big_endian(bytes.data(), wire::crc32c(ByteView(bytes).subspan(kPointVersionAt)));
@@ -38,11 +77,14 @@ OwnedBytes encode_point(const ResumePoint& point, const ProducerState& producers
 }  // namespace
 
 std::optional<ResumePoint> ResumePoint::parse(ByteView bytes) {
-  if (bytes.size() < kPointProducersAt || load_big_endian<std::int32_t>(&bytes[kPointVersionAt]) != 0)
+  if (bytes.size() < kPointBatchesAt || load_big_endian<std::int32_t>(&bytes[kPointVersionAt]) != 0)
     return std::nullopt;
-  auto producers = decode_producer_snapshot(bytes.subspan(kPointProducersAt));
+  const std::size_t batch_bytes = load_big_endian<std::uint32_t>(&bytes[kBatchCountAt]) * kPointBatchBytes;
+  if (bytes.size() - kPointBatchesAt < batch_bytes) return std::nullopt;
+  auto producers = decode_producer_snapshot(bytes.subspan(kPointBatchesAt + batch_bytes));
   if (!producers || load_big_endian<std::uint32_t>(bytes.data()) != wire::crc32c(bytes.subspan(kPointVersionAt)))
     return std::nullopt;
+  decode_batches(bytes.subspan(kPointBatchesAt, batch_bytes), *producers);
   ResumePoint point{.producers = std::move(*producers)};
   for (std::size_t i = 0; i < kPointFields.size(); ++i)
     point.*kPointFields[i] = load_big_endian<std::int64_t>(&bytes[kPointFieldsAt + 8 * i]);
@@ -53,7 +95,7 @@ std::optional<ResumePoint> ResumePoint::parse(ByteView bytes) {
 
 // The file is at most about a tenth of the records since the last one.
 bool ResumePoints::is_worthwhile() const {
-  constexpr std::size_t kProducersPerStep = 16'384;
+  constexpr std::size_t kProducersPerStep = 4096;
   const Segment& active = *log_.segments.active();
   const std::uint64_t steps = 1 + log_.producers.producers().size() / kProducersPerStep;
   return active.size_bytes() >= active.resume_position_ + steps * log_.config.resume_point_bytes && log_.gaps.empty();
@@ -144,8 +186,8 @@ Task<bool> ResumePoints::rewind_indexes(const ResumePoint& point, Segment& segme
   segment.max_timestamp_ = {point.max_timestamp, Offset{point.offset_of_max_timestamp}};
   segment.max_timestamp_is_checked_ = true;
   if (!done || segment.transaction_index_.checksum() != point.abort_checksum) co_return false;
-  co_return segment.offset_index_.last_offset().value ==
-      point.last_indexed_offset&& segment.time_index_.last().timestamp == point.last_indexed_time;
+  if (segment.offset_index_.last_offset().value != point.last_indexed_offset) co_return false;
+  co_return segment.time_index_.last().timestamp == point.last_indexed_time;
 }
 
 }  // namespace muir::storage

@@ -89,5 +89,17 @@ TEST_F(ResumePointTest, ATruncationAfterItKeepsTheProducers) {
   expect_whole();
 }
 
+TEST_F(ResumePointTest, KeepsTheLastFiveBatchesOfAProducer) {
+  for (int sequence = 0; sequence < 300; ++sequence)
+    ASSERT_TRUE(append({.producer_id = 9, .producer_epoch = 0, .base_sequence = sequence}));
+  const auto before = log->producers().producers();
+  ASSERT_TRUE(log->flusher().store_resume_point().run_inline());
+  crash();
+  open();
+  EXPECT_EQ(log->recovery().bytes_walked, 0U);
+  EXPECT_EQ(log->producers().producers().at(ProducerId{9}).batches().size(), 5U);
+  EXPECT_TRUE(log->producers().producers() == before);
+}
+
 }  // namespace
 }  // namespace muir::storage::testing

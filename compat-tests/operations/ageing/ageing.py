@@ -31,7 +31,7 @@ from harness.tenants.hosting import Host
 from harness.test_cache import step
 from operations.ageing.churn import DAY_MS, PLACED, churn
 
-ROUND_SECONDS, ROUND_HOURS, RESTART_ROUNDS = 3600 / 1460, 6, 20
+ROUND_SECONDS, ROUND_HOURS, RESTART_ROUNDS, SCRAPE_ROUNDS = 3600 / 1460, 6, 20, 6
 GROWTH_MAX = 1.1
 # Timers do not follow the time of day, so they are shortened.  Sizes are as much smaller as the load is.
 SETTINGS = {
@@ -106,7 +106,7 @@ def run(folder: pathlib.Path, rounds: int, stack: contextlib.ExitStack) -> dict[
         for name, node in ("node 1", cluster.nodes[0]), ("node 2", cluster.nodes[1]), ("source", source):
             for what, value in figures_of(node, name):
                 history[what].append(value)
-            if number % RESTART_ROUNDS == 0:
+            if number % SCRAPE_ROUNDS == 0:
                 get(f"http://127.0.0.1:{node.settings['muir.admin.listener']}/metrics")
         if (number + 1) % RESTART_ROUNDS == 0:
             history["node 3: CPU time of a start, ms"].append(restart(cluster, cluster.nodes[2]))

@@ -100,6 +100,7 @@ class OnMock(RestoreCase):
 
         host = Host(self.replace_by_one_node(settings, store))
         self.assert_rejected(host.broker, "need the old cluster's", f"--override={SECRETS_KEY}={new_key(self.folder / 'wrong')}")
+        self.assert_rejected(host.broker, "ACLs would not apply", "--override=authorizer.class.name=")
         self.assertIn("that is restored: ahead.", self.restore(host.broker))
         host.broker.start()
         self.assertEqual(consume(2), ["25", "26"])

@@ -20,12 +20,17 @@ from harness.s3_mock import S3Mock, failure
 from harness.tiered_case import KEEPS_LOCAL, let_tasks_run, local_segments, metric
 from harness.tiering import EARLIEST, EARLIEST_LOCAL, LATEST_TIERED, METADATA_TOPIC, Topic, objects_in
 from storage.tiering.metadata_records import DELETE_FINISHED, DELETE_STARTED, finished_upload, segments_of
-from storage.tiering.restore_case import RestoreCase
+from storage.tiering.restore_case import RestoreCase, run_tiered
 
 
 def wait_for_trouble(node: Broker, pattern: str) -> None:
     eventually(f"health shows {pattern}", lambda: re.search(pattern, muir("cluster", "health", "-b", node.address, "-o", "json").stdout),
                pause=0.5)
+
+
+def delete_missing_segments(node: Broker) -> None:
+    eventually("the uploaded state is newer than the segments",
+               lambda: run_tiered("rebuild", node, "-b", node.address, "--accept-loss", "--execute").returncode == 0, pause=0.3)
 
 
 class Owners(RestoreCase):
@@ -101,6 +106,10 @@ class Owners(RestoreCase):
         self.tiered("release", node, "--execute")
         topic.fill(2)
         wait_for_trouble(node, "were released")
+        self.assertIn("already released", self.tiered("release", node, "--execute"))
+        self.assertIn("released for a move", run_tiered("restore", node).stdout)
+        too_early = f"--override=muir.tiered.url={store.settings('new/')['muir.tiered.url']}"
+        self.assertIn("brokers use another store", self.tiered("take-over", node, too_early, "--execute", status=1))
         node.stop()
         node.settings |= store.settings("new/")
         node.start()
@@ -128,6 +137,33 @@ class Owners(RestoreCase):
         topic.fill(2)
         wait_for_trouble(wrong, "tiered-gap.*tiered-owner")
         self.assertEqual((local_segments(wrong, topic)[0], list((self.folder / "other").iterdir())), (0, []))
+
+    def test_a_copied_directory_is_no_store_of_the_cluster_but_another_path_is(self) -> None:
+        node = self.start_broker()
+        self.topic().create().fill_store(3)
+        shutil.copytree(self.root, self.folder / "copy")
+        (self.folder / "link").symlink_to(self.root)
+        self.topic().fill_store(2)
+        root = f"--override=rsm.config.storage.root={self.folder}"
+        self.assertIn("are a copy", self.tiered("rebuild", node, f"{root}/copy", "--accept-loss", "--execute", status=1))
+        self.assertIn("deleted 0", self.tiered("rebuild", node, f"{root}/link", "--accept-loss", "--execute"))
+
+    def test_a_restore_and_a_take_over_name_what_they_would_lose(self) -> None:
+        old = self.start_broker()
+        self.topic("quiet").create()
+        self.topic().create().fill_store(3)
+        self.wait_for_state()
+        old.stop()
+        new = self.second_cluster("new")[0]
+        (state,) = self.root.glob("muir-clusters/*")
+        neighbour = shutil.copytree(state, state.with_name("B" * 21 + "A"))
+        (neighbour / "cluster").write_bytes(b"damaged")
+        self.assert_rejected(new, f"{neighbour.name}/cluster")
+        (state / "logs-1").unlink()
+        self.assert_rejected(new, "offsets of the logs are missing")
+        self.restore(new, "--topic=events", "--accept-loss")
+        new.start()
+        self.assertIn("afterwards: quiet.", self.tiered("take-over", new, "--execute", "--force", status=1))
 
     def test_a_store_without_an_owner_is_adopted(self) -> None:
         node = self.start_broker()
@@ -157,6 +193,32 @@ class Metadata(RestoreCase):
         self.assertIn("added 57", self.tiered("rebuild", node, "--execute"))
         self.assertIn("added 0", self.tiered("rebuild", node, "--execute"))
         topic.verify(40, end)
+        next(self.root.glob(f"events-*/0/{60:020}-*.log")).unlink()
+        delete_missing_segments(node)
+        self.assertIn("60 79 no segment has these offsets", self.tiered("check", node, status=4))
+
+    def test_records_that_a_return_to_old_disks_gave_up_do_not_replace_newer_ones(self) -> None:
+        node = self.start_broker()
+        topic = self.topic().create()
+        topic.fill_store(3)
+        node.stop()
+        shutil.copytree(node.data, self.folder / "backup")
+        node.start()
+        topic.fill(5, mark="lost")
+        topic.wait_for(LATEST_TIERED, 139)
+        node.stop()
+        shutil.rmtree(node.data)
+        (self.folder / "backup").rename(node.data)
+        node.start()
+        self.assertIn("60 79 its log has returned", self.tiered("check", node, status=4))
+        self.tiered("rebuild", node, "--execute")
+        topic.verify(0, topic.fill_store(3))
+        self.assertIn("added 0", self.tiered("rebuild", node, "--execute"))
+        node = self.replace_by_one_node()
+        self.assert_rejected(node, "its log has returned")
+        self.restore(node, "--accept-loss")
+        node.start()
+        self.topic().verify(0, 100)
 
     def test_the_last_copy_of_a_segment_stays_and_is_uploaded_again(self) -> None:
         node = self.start_broker()
@@ -167,7 +229,7 @@ class Metadata(RestoreCase):
         topic.configure(tiering.TIERED_TOPIC)
         wait_for_trouble(node, "tiered-gap")
         self.assertEqual(local_segments(node, topic), [20, 40, 60])
-        self.tiered("rebuild", node, "--accept-loss", "--execute")
+        delete_missing_segments(node)
         topic.wait_for(EARLIEST_LOCAL, 60)
         topic.verify(0, 80)
 

@@ -2,7 +2,6 @@
 """`muir tiered restore` brings the topics of a lost cluster back from the store."""
 
 import shutil
-import subprocess
 import time
 import unittest
 

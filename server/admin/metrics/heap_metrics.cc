@@ -9,8 +9,8 @@ namespace muir::server {
 namespace {
 
 // The formula of docs/operate/capacity.md.
-constexpr std::uint64_t kHeapOfPartition = 512, kHeapOfReplica = 6 << 10, kHeapOfSegment = 1536;
-constexpr std::uint64_t kHeapOfProducer = 256, kHeapOfOffset = 256, kHeapOfConnection = 3 << 10;
+constexpr std::uint64_t kHeapOfPartition = 512, kHeapOfReplica = 3 << 10, kHeapOfSegment = 3 << 10;
+constexpr std::uint64_t kHeapOfProducer = 256, kHeapOfOffset = 192, kHeapOfConnection = 2 << 10;
 
 std::uint64_t anonymous_bytes() {
   std::uint64_t all_pages = 0, resident_pages = 0, file_pages = 0;

@@ -1,5 +1,6 @@
 #include "server/cli/tiered/cluster_backup.h"
 
+#include <algorithm>
 #include <sstream>
 
 #include <fmt/format.h>
@@ -70,7 +71,10 @@ storage::StoreResult<std::vector<ClusterBackup>> ClusterBackup::find_all(const T
     ClusterBackup& backup = all.emplace_back();
     backup.lineage = folder;
     backup.objects = names;
-    if (!names.contains("cluster")) continue;
+    const auto implies_summary = [](const std::string& name) {
+      return name == "cluster" || name.starts_with("secrets-");
+    };
+    if (std::ranges::none_of(names, implies_summary)) continue;
     auto loaded = load_into(backup, store, "cluster");
     if (!loaded) return loaded.error();
     backup.summary = std::move(*loaded);
@@ -88,6 +92,10 @@ storage::StoreResult<> ClusterBackup::load_details(const TieredStore& store, con
     if (!loaded) return loaded.error();
     if (index) offsets[*index] = std::move(*loaded);
   }
+  const auto owner = StateEntries::load(*store.objects, StoreClaim{lineage}.folder(store) + "owner");
+  if (!owner && !storage::is_lost_object(owner.error())) return owner.error();
+  if (owner && owner->text("place").empty())
+    losses.emplace_back("This store was released for a move. Another one may have newer records.");
   const std::string newest = summary.text("secrets");
   const auto key = key_file.empty() ? SecretsKey() : SecretsKey::read(key_file);
   if (!key) return key.error();

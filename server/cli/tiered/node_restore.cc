@@ -170,15 +170,21 @@ ConfigResult<> restore_node(const BrokerConfig& config, const TieredStore& store
   if (options.executes) {
     if (auto opened = node.open(); !opened) return opened;
   }
-  const auto plan = plan_with_progress(
+  auto plan = plan_with_progress(
       store, {options.topics, options.lineage, config.value("muir.tiered.secrets.key.file").value_or("")});
   if (!plan) return invalid_config(store.description + ": " + plan.error().message);
+  const MetadataImage& state = plan->backup.image;
+  if (state.acls.all().size() > 0 && config.value("authorizer.class.name").value_or("").empty())
+    plan->losses.emplace_back("The ACLs would not apply, because this node has no authorizer.class.name.");
+  if (replicas && config.is_broker && std::ranges::count(*replicas, config.node_id.value) == 0)
+    plan->notes.emplace_back("This broker gets no replica, because --replicas does not name it.");
   print_restore_plan(*plan);
-  if (plan->topics.empty())
+  if (plan->topics.empty() && plan->backup.tenants.empty() && state.acls.all().size() + state.scram.all().size() == 0)
     return invalid_config(store.description + " has no complete segment. Check the bucket and the prefix.");
   if (!plan->losses.empty() && !options.accepts_loss) {
     return invalid_config(
-        "Some records cannot be restored. Supply what the lines with \"Loss\" name, or add --accept-loss.");
+        "Some records cannot be restored, or some of the state. Supply what the lines with \"Loss\" name, or add "
+        "--accept-loss.");
   }
   if (!options.executes) {
     fmt::print("Nothing was changed. Add --execute to restore these topics.\n");

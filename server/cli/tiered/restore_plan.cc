@@ -38,9 +38,10 @@ void choose_topics(const StoreInventory& inventory, RestorePlan& plan) {
   std::map<std::string, std::map<Uuid, std::int64_t>> last_uploads;
   std::map<Uuid, std::string> names;
   std::vector<const ListedSegment*> usable;
+  const std::set<Uuid> rolled_back = find_rolled_back_segments(inventory);
   for (const auto& [stem, listed] : inventory) {
     const storage::RemotePartition& partition = listed.name.partition;
-    std::string problem = restore_problem(listed);
+    std::string problem = rolled_back.contains(listed.name.id) ? kRolledBack : restore_problem(listed);
     if (problem.empty() && names.try_emplace(partition.topic_id, partition.topic).first->second != partition.topic) {
       problem = "another topic has the same id";
     }

@@ -118,6 +118,9 @@ storage::StoreResult<> choose_backup(const TieredStore& store, const RestoreChoi
                                      name, id.to_string()));
   auto loaded = plan.backup.load_details(store, choice.secrets_key_file);
   plan.losses = plan.backup.losses;
+  for (const ClusterBackup& other : *all)  // Without its list of topics, it may be the one that is meant.
+    if (choice.lineage.empty() && other.summary.empty() && other.lineage != plan.backup.lineage)
+      plan.losses.insert(plan.losses.end(), other.losses.begin(), other.losses.end());
   return loaded;
 }
 
@@ -125,7 +128,8 @@ void add_backup_to_plan(const RestoreChoice& choice, RestorePlan& plan) {
   ClusterBackup& backup = plan.backup;
   if (backup.summary.empty()) {
     plan.notes.emplace_back(
-        "Not restored, because the store has only segments: settings, empty partitions, other topics, groups, ACLs, "
+        "Not restored, because the store has no state of a cluster: settings, empty partitions, other topics, groups, "
+        "ACLs, "
         "users and tenants.");
     return;
   }
@@ -145,6 +149,11 @@ void add_backup_to_plan(const RestoreChoice& choice, RestorePlan& plan) {
           fmt::format("Not restored: at least {} offsets of {} that are not in the store.", lost, old.name));
   }
   fit_offsets(plan);
+  if (const auto count = plan.offsets_partitions - std::ssize(backup.offsets); count > 0)
+    plan.notes.push_back(fmt::format(
+        "Not restored: the groups in {} partitions of __consumer_offsets, whose objects are missing.", count));
+  if (std::ranges::none_of(backup.objects, [](const std::string& name) { return name.starts_with("logs-"); }))
+    plan.losses.emplace_back("The offsets of the logs are missing, so topics that are not tiered begin at 0.");
   if (backup.summary.text("secrets") == "no key" && backup.tenants.empty() && backup.image.scram.all().size() == 0)
     plan.notes.emplace_back(
         "Not restored: users and tenants, because the old cluster had no muir.tiered.secrets.key.file.");

@@ -2,8 +2,13 @@
 
 #include <fmt/format.h>
 
+#include "server/cli/tiered/cluster_backup.h"
 #include "server/cli/tiered/restored_logs.h"
+#include "server/config/tiered_url.h"
+#include "server/metadata/system_topics.h"
 #include "storage/objects/segment_manifest.h"
+#include "wire/schema/describe_configs_request.h"
+#include "wire/schema/describe_configs_response.h"
 #include "wire/schema/produce_request.h"
 #include "wire/schema/produce_response.h"
 
@@ -76,15 +81,55 @@ operations::OperationResult<> check_owner_has_stopped(const TieredStore& store, 
   const auto state = StateEntries::load(*store.objects, claim.folder(store) + "cluster");
   if (!state && !storage::is_lost_object(state.error())) return store_failure(store, state.error());
   constexpr const char* kAdvice = "If you are sure that it never runs again, add --force.";
-  if (!state) return rejection(fmt::format("The store does not show whether the old cluster still runs. {}", kAdvice));
+  if (!state)
+    return rejection(fmt::format("The store does not show whether the other cluster still runs. {}", kAdvice));
   const std::int64_t age_seconds = system_clock().wall_ms() / 1000 - state->number("time.ms") / 1000;
   const std::int64_t age_seconds_min = 3 * (state->number("interval.ms") / 1000 + 1);
   if (age_seconds >= age_seconds_min) return {};
-  return rejection(fmt::format("The old cluster ran {} s ago, and may still run. Try again in {} s. {}", age_seconds,
+  return rejection(fmt::format("The other cluster ran {} s ago, and may still run. Try again in {} s. {}", age_seconds,
                                age_seconds_min - age_seconds, kAdvice));
 }
 
+// The new owner replaces the uploaded state, and deletes the objects of the topics that it has deleted.
+operations::OperationResult<> check_has_all_topics(operations::ClusterConnection& cluster, const TieredStore& store,
+                                                   const StoreClaim& claim) {
+  const auto backups = ClusterBackup::find_all(store);
+  if (!backups) return store_failure(store, backups.error());
+  const auto layout = operations::read_layout(cluster, std::nullopt);
+  if (!layout) return layout.error();
+  std::set<std::string> names;
+  for (const ClusterBackup& backup : *backups) {
+    for (const auto& [id, old] : backup.topics) {
+      const auto topic = layout->topic(old.name);
+      if (backup.lineage == claim.lineage && find_system_topic(old.name) == nullptr && (!topic || (*topic)->id != id))
+        names.insert(old.name);
+    }
+  }
+  if (names.empty()) return {};
+  return rejection(fmt::format(
+      "This cluster lacks topics that could not be restored afterwards: {}. Restore again, or add --accept-loss.",
+      fmt::join(names, ", ")));
+}
+
 }  // namespace
+
+operations::OperationResult<> check_brokers_use(operations::ClusterConnection& cluster, std::string_view url) {
+  const auto layout = operations::read_layout(cluster, std::vector<std::string>());
+  if (!layout) return layout.error();
+  std::string other;
+  for (const auto& [id, address] : layout->brokers) {
+    const std::string name = std::to_string(id);
+    wire::DescribeConfigsRequest request;
+    request.resources.push_back(
+        {static_cast<std::int8_t>(ConfigResourceType::BROKER), name, std::vector<std::string_view>{kTieredUrlKey}});
+    const auto response = cluster.call<wire::DescribeConfigsResponse>(address, request);
+    if (!response) return response.error();
+    const bool is_shown = !response->results.empty() && !response->results.front().configs.empty();
+    other = is_shown ? response->results.front().configs.front().value.value_or(url) : url;
+    if (other == url) return {};
+  }
+  return rejection(fmt::format("The brokers use another store: {}={}", kTieredUrlKey, other));
+}
 
 operations::JsonResult remove_orphans(operations::ClusterConnection& cluster, const TieredStore& store,
                                       const StoreChangeOptions& options) {
@@ -118,6 +163,11 @@ operations::JsonResult rebuild_metadata(operations::ClusterConnection& cluster, 
   if (!found) return found.error();
   found->report.erase("is_healthy");
   if (!options.accepts_loss) found->missing.clear();
+  for (const storage::RemoteRecord& record : found->missing)
+    if (found->state_time_ms <= record.segment.event_timestamp_ms)
+      return rejection(
+          "This store may be a copy: it has no recent state of the cluster that is newer than the missing segments. "
+          "Check its address, or wait for the next upload of the state.");
   const std::string counts = fmt::format("added {}, deleted {}.", found->unlisted.size(), found->missing.size());
   if (!options.executes) return with_outcome(found->report, "Segments that would be " + counts + kAddExecute);
   auto written = record_states(cluster, found->unlisted, {copy_started, copy_finished});
@@ -143,6 +193,8 @@ operations::JsonResult take_over_store(operations::ClusterConnection& cluster, c
     return rejection(fmt::format(
         "The other cluster has uploaded {} segments that this one lacks. Restore again, or add --accept-loss.",
         found->newer_count));
+  if (found->verdict.has_other_owner && !options.accepts_loss)
+    if (const auto complete = check_has_all_topics(cluster, store, *found->claim); !complete) return complete.error();
   if (!options.executes)
     return with_outcome({}, fmt::format("This cluster would own its objects in {}, and apply retention to them.{}",
                                         store.description, kAddExecute));
@@ -154,6 +206,8 @@ operations::JsonResult take_over_store(operations::ClusterConnection& cluster, c
 operations::JsonResult release_store(operations::ClusterConnection& cluster, const TieredStore& store,
                                      const StoreChangeOptions& options) {
   const auto found = check_as_owner(cluster, store, {});
+  if (!found && found.error().message.find(kReleasedStore) != std::string::npos)
+    return with_outcome({}, "The objects are already released.");
   if (!found) return found.error();
   if (!options.executes)
     return with_outcome({},

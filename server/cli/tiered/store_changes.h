@@ -14,6 +14,9 @@ struct StoreChangeOptions {
   bool ignores_running_owner = false;
 };
 
+// Fails if all brokers show another muir.tiered.url.
+operations::OperationResult<> check_brokers_use(operations::ClusterConnection& cluster, std::string_view url);
+
 operations::JsonResult remove_orphans(operations::ClusterConnection& cluster, const TieredStore& store,
                                       const StoreChangeOptions& options);
 // Adds the unlisted segments to __remote_log_metadata.  With `accepts_loss` it deletes the missing and damaged ones.

@@ -59,6 +59,9 @@ class StoreCheck {
     const auto claim = read_store_claim(cluster_);
     if (!claim) return claim.error();
     found_.claim = *claim;
+    const auto before = operations::read_layout(cluster_, std::nullopt);
+    if (!before) return before.error();
+    if (found_.claim) local_starts_ = read_offsets(*before, operations::kEarliestLocalTimestamp);
     if (const auto read = read_metadata([this](const auto& record) { return apply(record); }); !read)
       return read.error();
     if (const auto read = read_store(); !read)
@@ -76,15 +79,11 @@ class StoreCheck {
         return is_selected_topic({topic}, entry.second.name.partition);
       };
       if (layout->topics.contains(topic) || std::ranges::any_of(inventory_, is_of_topic)) continue;
-      return operations::refused(wire::ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, "topic " + topic);
+      return layout->topic(topic).error();
     }
-    std::set<operations::PartitionKey> in_store;
-    for (const auto& [stem, listed] : inventory_)
-      if (!known_.contains(stem) && topic_ids_.contains(listed.name.partition.topic_id))
-        in_store.emplace(listed.name.partition.topic, listed.name.partition.partition.value);
-    std::erase_if(in_store, [&](const auto& key) { return layout->find(key) == nullptr; });
-    starts_ =
-        operations::read_offsets(cluster_, *layout, {in_store.begin(), in_store.end()}, operations::kEarliestTimestamp);
+    starts_ = read_offsets(*layout, operations::kEarliestTimestamp);
+    ends_ = read_offsets(*layout, operations::kLatestTimestamp);
+    rolled_back_ = find_rolled_back_segments(inventory_);
     judge_segments();
     return std::move(found_);
   }
@@ -98,6 +97,15 @@ class StoreCheck {
     const storage::RemotePartition* partition;
     const storage::RemoteSegment* segment;
   };
+
+  operations::PartitionOffsets read_offsets(const operations::ClusterLayout& layout, std::int64_t timestamp) {
+    std::vector<operations::PartitionKey> keys;
+    for (const auto& [name, topic] : layout.topics)
+      for (const auto& [index, partition] : topic.partitions)
+        if (is_selected_topic(options_.topics, {name, topic.id}) && !partition.is_offline())
+          keys.emplace_back(name, index);
+    return operations::read_offsets(cluster_, layout, keys, timestamp);
+  }
 
   OperationResult<> read_metadata(const operations::RemoteMetadataReader::Visit& visit) {
     return cluster_.retry("the leaders of __remote_log_metadata", [&]() -> OperationResult<> {
@@ -141,7 +149,10 @@ class StoreCheck {
         (system_clock().wall_ms() - kLateMs) / 3 - state->number("time.ms") / 3 > state->number("interval.ms")) {
       warnings_.emplace_back(
           "The store has no recent state of the cluster. A restore would lack settings, users and groups.");
-    } else if (state->text("secrets") == "no key") {
+      return {};
+    }
+    found_.state_time_ms = state->number("time.ms");
+    if (state->text("secrets") == "no key") {
       warnings_.emplace_back("A restore would lack users and tenants. Set muir.tiered.secrets.key.file.");
     }
     return {};
@@ -212,9 +223,13 @@ class StoreCheck {
       record.segment.custom_metadata =
           storage::CustomMetadata{.is_encrypted_at_rest = listed.is_encrypted_at_rest}.encode();
       if (start <= record.segment.last_offset) {
+        const Offset end{ends_.of({partition.topic, partition.partition.value})};
+        std::string problem = listed.problem;
+        if (listed.segment && (rolled_back_.contains(listed.name.id) || end <= record.segment.last_offset))
+          problem = end.value < 0 ? "the metadata lacks it, and its partition has no leader" : kRolledBack;
         unlisted_.push_back(
-            row_of(stem, record, listed.segment ? "the metadata lacks it: run muir tiered rebuild" : listed.problem));
-        if (listed.segment) found_.unlisted.push_back(std::move(record));
+            row_of(stem, record, problem.empty() ? "the metadata lacks it: run muir tiered rebuild" : problem));
+        if (listed.segment && problem.empty()) found_.unlisted.push_back(std::move(record));
         return;
       }
     }
@@ -224,6 +239,28 @@ class StoreCheck {
                                        {"size_bytes", static_cast<std::int64_t>(size)},
                                        {"modified_ms", listed.modified_ms},
                                        {"reason", reason}});
+    }
+  }
+
+  // Adds the offsets that are neither on the leader nor in any segment.
+  void add_gaps(json::array& missing) const {
+    std::map<operations::PartitionKey, std::multimap<Offset, Offset>> ranges;
+    const auto add = [&](const storage::RemotePartition& name, const storage::RemoteSegment& segment) {
+      if (topic_ids_.contains(name.topic_id))
+        ranges[{name.topic, name.partition.value}].emplace(segment.start_offset, segment.end_offset());
+    };
+    for (const auto& [stem, known] : known_)
+      if (known.segment->state == storage::RemoteState::copy_finished) add(*known.partition, *known.segment);
+    for (const storage::RemoteRecord& record : found_.unlisted) add(record.partition, record.segment);
+    for (const auto& [key, local_start] : local_starts_.offsets) {
+      ranges[key].emplace(Offset{local_start}, Offset{INT64_MAX});
+      Offset covered{starts_.of(key)};
+      if (covered.value < 0) continue;
+      for (const auto& [start, end] : ranges[key]) {
+        const storage::RemoteRecord gap{{key.first, {}, PartitionId{key.second}}, {{}, covered, start + -1}};
+        if (covered < start) missing.push_back(row_of("", gap, "no segment has these offsets"));
+        covered = std::max(covered, end);
+      }
     }
   }
 
@@ -246,6 +283,7 @@ class StoreCheck {
         if (!listed.is_archived) found_.missing.push_back({listed.name.partition, *segment});
       }
     }
+    add_gaps(missing);
     const bool is_other_store = !has_metadata_topic_ && foreign_count_ > 0;
     if (is_other_store)
       warnings_.emplace_back(
@@ -278,8 +316,9 @@ class StoreCheck {
   std::set<Uuid> changed_;
   std::set<Uuid> topic_ids_;
   std::set<Uuid> recorded_topics_;
-  std::set<Uuid> deleted_;
-  operations::PartitionOffsets starts_;
+  std::set<Uuid> deleted_, rolled_back_;
+  operations::PartitionOffsets starts_, ends_;
+  operations::PartitionOffsets local_starts_;  // They are read before the metadata.
   json::array unlisted_, orphaned_, warnings_;
   std::int64_t foreign_count_ = 0;
   StoreFindings found_;

@@ -78,6 +78,32 @@ storage::StoreResult<StoreInventory> take_inventory(storage::ObjectStore& object
   return inventory;
 }
 
+std::set<Uuid> find_rolled_back_segments(const StoreInventory& inventory) {
+  std::map<std::pair<Uuid, PartitionId>, std::multimap<Offset, const storage::RemoteSegment*>> logs;
+  for (const auto& [stem, listed] : inventory) {
+    const storage::RemotePartition& name = listed.name.partition;
+    if (listed.segment) logs[{name.topic_id, name.partition}].emplace(listed.segment->start_offset, &*listed.segment);
+  }
+  const auto replaces = [](const storage::RemoteSegment& later, const storage::RemoteSegment& old) {
+    // A replica that was copied again may have the same records in segments of other lengths.
+    const bool differs = later.max_timestamp_ms > old.max_timestamp_ms &&
+                         (later.last_offset <= old.last_offset || later.max_timestamp_ms > old.event_timestamp_ms);
+    return differs && later.broker == old.broker && later.event_timestamp_ms > old.event_timestamp_ms &&
+           later.epochs.back().epoch <= old.epochs.back().epoch;
+  };
+  std::set<Uuid> ids;
+  for (const auto& [key, segments] : logs) {
+    std::int64_t rolled_back_at = 0;
+    for (const auto& [start, segment] : segments) {
+      for (auto [other, end] = segments.equal_range(start); other != end; ++other)
+        if (replaces(*other->second, *segment))
+          rolled_back_at = std::max(rolled_back_at, other->second->event_timestamp_ms);
+      if (segment->event_timestamp_ms < rolled_back_at) ids.insert(segment->id);
+    }
+  }
+  return ids;
+}
+
 bool is_selected_topic(const std::vector<std::string>& topics, const storage::RemotePartition& partition) {
   return topics.empty() || std::ranges::count(topics, partition.topic) > 0 ||
          std::ranges::count(topics, partition.topic_id.to_string()) > 0;

@@ -3,6 +3,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -10,6 +11,9 @@
 #include "storage/stores/object_store.h"
 
 namespace muir::server {
+
+inline constexpr const char* kRolledBack =
+    "its log has returned to an earlier state, and gives these offsets to other records";
 
 using TieredProgress = std::function<void(std::string_view text)>;
 
@@ -34,6 +38,10 @@ using StoreInventory = std::map<std::string, ListedSegment>;
 storage::StoreResult<StoreInventory> take_inventory(storage::ObjectStore& objects, const std::string& prefix,
                                                     const std::vector<std::string>& topics,
                                                     const TieredProgress& progress);
+
+// Returns the segments that a log gave up when its disks were put back to an earlier state.  Leader epochs do not show
+// that, because they are used again.  But a broker has later uploaded another segment with the same first offset.
+std::set<Uuid> find_rolled_back_segments(const StoreInventory& inventory);
 
 bool is_selected_topic(const std::vector<std::string>& topics, const storage::RemotePartition& partition);
 

@@ -85,6 +85,8 @@ operations::JsonResult run_with_store(operations::ClusterConnection& cluster, co
   const auto loaded = load_configuration(arguments.source);
   const auto store = open_configured_store(loaded);
   if (!store) return operations::invalid_argument(store.error().message);
+  if (const auto url = loaded->config.value("muir.tiered.url"); url && (run != only_check || arguments.removes_orphans))
+    if (const auto used = check_brokers_use(cluster, *url); !used) return used.error();
   StoreChangeOptions options = arguments.change;
   options.orphan_age_min = std::chrono::milliseconds(std::stoll(*loaded->config.value("muir.tiered.orphan.delay.ms")));
   return (arguments.removes_orphans ? remove_orphans : run)(cluster, *store, options);

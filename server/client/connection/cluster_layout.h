@@ -67,6 +67,7 @@ OperationResult<CoordinatorLocation> locate_coordinator(ClusterConnection& clust
 
 inline constexpr std::int64_t kLatestTimestamp = -1;
 inline constexpr std::int64_t kEarliestTimestamp = -2;
+inline constexpr std::int64_t kEarliestLocalTimestamp = -4;
 
 struct PartitionOffsets {
   std::map<PartitionKey, std::int64_t> offsets;  // -1 if no record is as late as the timestamp.

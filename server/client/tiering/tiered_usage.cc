@@ -18,7 +18,6 @@ namespace muir::server::operations {
 namespace {
 
 constexpr std::chrono::milliseconds kUsageTimeMax{5'000};
-constexpr std::int64_t kEarliestLocalTimestamp = -4;
 constexpr std::int64_t kLatestTieredTimestamp = -5;
 constexpr std::size_t kUsageSegmentsMax = 500'000;
 

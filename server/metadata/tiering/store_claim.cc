@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <sys/stat.h>
+
 #include "server/metadata/link_resources.h"
 #include "storage/disk/posix_disk.h"
 #include "storage/stores/file_store.h"
@@ -12,10 +14,18 @@ namespace {
 
 constexpr const char* kKnownStoreFile = "muir-tiered-store";
 
-// Brokers may mount one directory in different places, and reach one bucket by different endpoints.
+// Brokers may reach one bucket by different endpoints.
 std::string place_of_store(const TieredStore& store) {
-  return store.objects->is_local() ? "/" + store.key_prefix
-                                   : store.description.substr(store.description.find("://") + 3);
+  return store.description.substr(store.description.find("://") + 3);
+}
+
+// They may also mount one directory in different places.  So it is a copy only if this machine has the original too.
+bool is_copy_of(const std::string& place, const TieredStore& store, const std::string& lineage) {
+  const std::string own = place_of_store(store), folder = std::string(kClusterFolders) + lineage;
+  if (own == place || !store.objects->is_local() || !place.starts_with('/')) return own != place;
+  struct stat first{}, second{};
+  return ::stat((place + folder).c_str(), &first) == 0 && ::stat((own + folder).c_str(), &second) == 0 &&
+         (first.st_dev != second.st_dev || first.st_ino != second.st_ino);
 }
 
 }  // namespace
@@ -39,13 +49,15 @@ storage::StoreResult<StoreClaim::Verdict> StoreClaim::check(const TieredStore& s
   const auto stored = StateEntries::load(*store.objects, folder(store) + "owner");
   if (!stored && stored.error().kind == damaged) return Verdict{Standing::reader, stored.error().message};
   if (!stored && stored.error().kind != not_found) return stored.error();
-  if (!stored && is_restored()) return Verdict{Standing::reader, kRestored, true};
+  if (!stored && is_restored())
+    return Verdict{Standing::reader, "this cluster is restored, and the store names no owner", true};
   if (!stored) return Verdict{Standing::unmarked, "the store lacks the objects of this cluster"};
   const std::string owner = stored->text("owner"), place = stored->text("place");
   if (owner != name)
     return Verdict{Standing::reader, is_restored() ? kRestored : "a restored cluster has taken the objects over", true};
-  if (place.empty()) return Verdict{Standing::reader, "the objects were released by `muir tiered release`"};
-  if (place != place_of_store(store)) return Verdict{Standing::reader, "the objects are a copy of those in " + place};
+  if (place.empty()) return Verdict{Standing::reader, kReleasedStore};
+  if (is_copy_of(place, store, lineage))
+    return Verdict{Standing::reader, "the objects are a copy of those in " + place};
   return Verdict{Standing::owner};
 }
 

@@ -9,6 +9,7 @@
 namespace muir::server {
 
 inline constexpr std::string_view kClusterFolders = "muir-clusters/";
+inline constexpr const char* kReleasedStore = "the objects were released by `muir tiered release`";
 
 // Says which objects of a store a cluster uses, and under which name it may own them (ADR 141).
 struct StoreClaim {

@@ -20,6 +20,9 @@ constexpr std::chrono::milliseconds kRebuildCheckInterval{100};
 // With flush.messages each append waits for a sync.  Appends that wait at the same time share it.
 constexpr std::size_t kAppendsAtOnce = 512;
 
+// So many small responses cost a shard with its own fetcher more than the return to the shared one.
+constexpr std::size_t kSmallInARow = 100;
+
 bool has_diverged(const wire::FetchResponse::PartitionData& data) {
   return data.diverging_epoch.epoch >= 0 || data.diverging_epoch.end_offset >= 0;
 }
@@ -168,6 +171,8 @@ Task<bool> FollowedPartitions::take(std::span<const Fetched> fetched, const List
   const Instant now = host_.shard.clock().now();
   if (kLargeBytes <= bytes && (large_in_a_row_ == kLargeInARow || now < has_own_fetcher_until_))
     has_own_fetcher_until_ = now + kOwnFetcherKept;
+  if (bytes > 0) small_in_a_row_ = bytes < kLargeBytes ? small_in_a_row_ + 1 : 0;
+  if (small_in_a_row_ == kSmallInARow) has_own_fetcher_until_ = {};
   const std::size_t at_once = fetched.front().is_append() ? kAppendsAtOnce : 1;
   TaskGroup taking;
   while (!fetched.empty() && !is_closed_ && taking.size() < at_once)

@@ -107,6 +107,7 @@ class FollowedPartitions {
   Shard* fetcher_;
   std::uint64_t assignment_ = 0;
   int large_in_a_row_ = 0;
+  std::size_t small_in_a_row_ = 0;
   Instant has_own_fetcher_until_{};
   std::atomic<bool> is_due_{false};
   std::set<PartitionKey> moved_;  // The session may not have their present position.

@@ -168,6 +168,13 @@ TEST_F(FetcherOfAnotherShard, IsUsedExceptWhileTheResponsesAreLarge) {
   EXPECT_EQ(other->log().log_end_offset(), Offset{8});
 }
 
+TEST_F(FetcherOfAnotherShard, IsUsedAgainSoonAfterABurst) {
+  for (int i = 0; i < 4; ++i) take(FollowedPartitions::kLargeBytes);
+  EXPECT_EQ(notified, &home(other));
+  for (int i = 0; i < 100; ++i) take(1);
+  EXPECT_EQ(notified, &shard);
+}
+
 TEST_F(FetcherOfAnotherShard, FindsTheRangeOfTheLeaderForIt) {
   fetched.partition_index = 1;
   fetched.error_code = wire::ErrorCode::OFFSET_OUT_OF_RANGE;

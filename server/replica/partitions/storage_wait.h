@@ -15,7 +15,9 @@ namespace muir::server {
 class StorageWait
     : public boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
  public:
-  explicit StorageWait(Instant now) : began_(now) { of_this_shard().push_back(*this); }
+  explicit StorageWait(Instant now) : began_(now) {
+    if (Shard::current() != nullptr) of_this_shard().push_back(*this);
+  }
   StorageWait(const StorageWait&) = delete;
   StorageWait& operator=(const StorageWait&) = delete;
 
