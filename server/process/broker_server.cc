@@ -253,7 +253,6 @@ Task<ConfigResult<>> BrokerServer::start(std::vector<Endpoint> advertised) {
   replicas_.set_broker_epoch(lifecycle_.epoch());
   auto loaded = co_await load();
   if (!loaded) co_return loaded;
-  log_placement(*shared_.config, *shared_.publisher.published());
   replicas_.start();
   share_coordinator_.start();
   co_return ConfigResult<>{};
@@ -290,6 +289,7 @@ Task<ConfigResult<>> BrokerServer::load() {
     image = co_await call(shared_.controller_shard, [&publisher] { return publisher.latest(); });
   }
   if (auto rules = check_token_rules(*shared_.config, *image); !rules) co_return rules;
+  log_placement(*shared_.config, *image);
   if (on_loading) on_loading();
   // Recovery and the first cleaning must not go by the file's retention if a dynamic setting overrides it.
   if (auto dynamic = with_dynamic_settings(*shared_.config, *image)) {

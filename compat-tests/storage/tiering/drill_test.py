@@ -22,7 +22,8 @@ from harness.tiering import EARLIEST_LOCAL, LATEST
 from storage.tiering.restore_case import RestoreCase, run_tiered
 
 SECRETS_KEY = "muir.tiered.secrets.key.file"
-LOGIN = ["-Xsecurity.protocol=SASL_PLAINTEXT", "-Xsasl.mechanism=SCRAM-SHA-256", "-Xsasl.username=shop", "-Xsasl.password=pass-word"]
+WITH_PLAIN = {"sasl.enabled.mechanisms": "SCRAM-SHA-256,PLAIN"}  # Debian's kcat cannot use SCRAM.
+LOGIN = ["-Xsecurity.protocol=SASL_PLAINTEXT", "-Xsasl.mechanism=PLAIN", "-Xsasl.username=shop", "-Xsasl.password=pass-word"]
 
 
 class OnMock(RestoreCase):
@@ -81,7 +82,7 @@ class OnMock(RestoreCase):
         new_key(self.folder / "keys")
         settings = self.secrets | key_settings(self.folder / "keys") | {
             "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS"}
-        host = Host(self.replace_by_one_node(settings | {"log.retention.ms": "9000000000"}, store))
+        host = Host(self.replace_by_one_node(settings | {"log.retention.ms": "9000000000"}, store), **WITH_PLAIN)
         host.broker.start()
         host.tenant("create", "acme", "--user=shop", "--set=encryption=true", "--set=listeners=LOGIN", given="pass-word")
         (self.folder / "password").write_text("pass-word")
@@ -98,7 +99,7 @@ class OnMock(RestoreCase):
                           topics=[{"name": orders.name, "partitions": [{"partition_index": 0, "committed_offset": 80}]}])
         self.wait_for_plan(host.broker, "20 offsets of local.*groups 2, ACLs 1, SCRAM credentials 1, quotas 0, tenants 1")
 
-        host = Host(self.replace_by_one_node(settings, store))
+        host = Host(self.replace_by_one_node(settings, store), **WITH_PLAIN)
         self.assert_rejected(host.broker, "need the old cluster's", f"--override={SECRETS_KEY}={new_key(self.folder / 'wrong')}")
         self.assert_rejected(host.broker, "ACLs would not apply", "--override=authorizer.class.name=")
         self.assertIn("that is restored: ahead.", self.restore(host.broker))

@@ -63,7 +63,7 @@ class Outages(TieredCase):
     def test_rule_7_a_hanging_upload_ends_and_the_lag_is_reported(self) -> None:
         self.start(SHORT_DEADLINE)
         topic = self.topic().create()
-        self.s3.hanging = set(METHODS)
+        self.s3.hanging = set(METHODS) - {"GET"}  # No upload begins before the owner is read.
         topic.fill(3)
         eventually("an upload has failed", lambda: metric(self.broker, "remotecopyerrors_total"), pause=0.1)
         topic.fill(2)

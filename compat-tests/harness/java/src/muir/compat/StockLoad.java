@@ -157,10 +157,7 @@ public final class StockLoad {
                 if (count("transaction.records", 0) > 0) settings.put("transactional.id", topic + "-" + producers.size());
                 producers.add(new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer()));
             }
-            if (settings.containsKey("transactional.id")) {
-                producers.forEach(KafkaProducer::initTransactions);
-                producers.forEach(KafkaProducer::beginTransaction);
-            }
+            if (settings.containsKey("transactional.id")) producers.forEach(KafkaProducer::initTransactions);
             while (consumers.size() < count("groups", isReal ? REAL_GROUPS : 1)) {
                 var consumer = isReal ? member(settings, topic) : consumer(cluster, partitions);
                 consumer.seekToEnd(partitions);
@@ -178,16 +175,13 @@ public final class StockLoad {
 
         /** A consumer that gets an aborted record fails, because its value has no index. */
         private void endTransactions() {
-            for (var producer : producers) {
-                producer.commitTransaction();
-                producer.beginTransaction();
-            }
+            producers.forEach(KafkaProducer::commitTransaction);
             for (int abort = 0; abort < count("aborts", 0); abort++) {
                 var producer = producers.get(abort % producers.size());
+                producer.beginTransaction();
                 producer.send(new ProducerRecord<>(topic, new byte[] {(byte) abort}, new byte[1]));
                 producer.flush();
                 producer.abortTransaction();
-                producer.beginTransaction();
             }
         }
 
@@ -216,6 +210,9 @@ public final class StockLoad {
                 System.arraycopy(noise, index % 256 * recordBytes, value, 0, isReal ? recordBytes / 2 : recordBytes);
                 ByteBuffer.wrap(value).putInt(index);
                 byte[] key = isReal ? Arrays.copyOf(value, 16) : null;
+                if (transactionRecords > 0 && (index == 0 || (records - index) % transactionRecords == 0)) {
+                    producers.forEach(KafkaProducer::beginTransaction);
+                }
                 producers.get(index % producers.size()).send(new ProducerRecord<>(topic, key, value), (stored, failure) -> {
                     if (failure != null) fail(failure);
                     slice.note(slice.acknowledged, index);
