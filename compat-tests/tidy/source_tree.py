@@ -3,7 +3,7 @@
 import pathlib
 import re
 
-NOT_OURS = {".git", "build", "data", "__pycache__"}
+NOT_OURS = {".git", "build", "build-optimized", "data", "__pycache__"}
 SHEBANGS = {"bash": ".sh", "sh": ".sh", "python3": ".py"}
 
 

@@ -297,7 +297,11 @@ def tiered_store(play: Play) -> None:
     broker = play.start_broker(PATIENT | {"rsm.config.storage.s3.api.call.timeout": "600000"}, s3.settings())
     topic = play.topic().create()
     topic.fill_store(4)
+    kept = play.topic("kept").create(KEEPS_LOCAL)
+    kept.fill(2)
+    kept.wait_for(tiering.LATEST_TIERED, 19)
     (s3.hanging if play.hangs else s3.failing).update(METHODS)
+    kept.configure(tiering.TIERED_TOPIC)
     topic.fill(1)
     topic.configure({"retention.bytes": str(4 * tiering.SEGMENT_BYTES)})
     upload = play.appear(broker, lambda: topic.fetch(40))["tiered-upload"]
@@ -384,7 +388,7 @@ SCENARIOS = [
     Scenario(token_endpoint, {"oauth-token", "cruise-control"}),
     Scenario(jwks_endpoint, {"issuer-keys", "cruise-control"}),
     Scenario(link_source, {"link"}),
-    Scenario(tiered_store, {"tiered-upload", "tiered-read", "tiered-deletion"}),
+    Scenario(tiered_store, {"tiered-gap", "tiered-owner", "tiered-state", "tiered-upload", "tiered-read", "tiered-deletion"}),
     Scenario(follower_sync, {"replication"}, [HANGS]),
     Scenario(data_directory, {"log-dir"}, [FAILS]),
     Scenario(audit_file, {"audit-log"}),

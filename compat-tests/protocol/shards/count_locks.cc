@@ -1,5 +1,5 @@
-// A library for LD_PRELOAD that counts how often the data shards of a broker lock a mutex.  The count is in the first
-// eight bytes of the file that LOCK_COUNT_FILE names.
+// A library for LD_PRELOAD that counts how often the data shards of a broker lock a common mutex.  The count is in the
+// first eight bytes of the file that LOCK_COUNT_FILE names.
 #include <array>
 #include <atomic>
 #include <cstdint>
@@ -37,6 +37,8 @@ bool is_data_shard() {
 extern "C" int pthread_mutex_lock(pthread_mutex_t* mutex) noexcept {
   static const auto real = reinterpret_cast<int (*)(pthread_mutex_t*)>(::dlsym(RTLD_NEXT, "pthread_mutex_lock"));
   static Count& count = map_count();
-  if (is_data_shard()) ++count;
+  // A shard begins by locking its own mutex, and releases that only while it sleeps (ADR 140).
+  thread_local const pthread_mutex_t* const own = mutex;
+  if (mutex != own && is_data_shard()) ++count;
   return real(mutex);
 }
