@@ -102,10 +102,14 @@ class Short(MemoryCase):
             for first in range(0, SEGMENTS, 2000):
                 uploads = (metadata_records.finished_upload(topic, offset, now_ms) for offset in range(first, first + 2000))
                 metadata.produce(record_batch([value for upload in uploads for value in upload], now_ms))
+            topic.fill(1)
             broker.stop()
+            for file in broker.data.glob("events-0/0*"):  # The broker would keep these, because the store lacks them.
+                if int(file.stem) < SEGMENTS:
+                    file.unlink()
             broker.start()
             topic.configure({"remote.log.copy.disable": "false", "local.retention.bytes": "1"})
-            end = topic.fill_store(3)
+            end = topic.fill_store(2)
             self.assertEqual(self.uploaded(topic), [SEGMENTS, SEGMENTS + 20])
             self.assertEqual(topic.read(SEGMENTS, is_committed=True), {offset: value_at(offset) for offset in range(SEGMENTS, end)})
             self.assertEqual(topic.offset(now_ms + 1), SEGMENTS)
