@@ -2,6 +2,8 @@
 
 #include <map>
 
+#include <fmt/format.h>
+
 #include "storage/disk/atomic_file.h"
 #include "storage/encryption/log_cipher.h"
 #include "storage/log/batch_header.h"
@@ -75,7 +77,7 @@ class RestoredDirectories {
 
   Result<> write(const storage::RemotePartition& name, RestoredFiles log) {
     const std::string& log_dir = log_dirs_[count_++ % log_dirs_.size()];
-    const std::string directory = log_dir + "/" + storage::partition_directory_name(name.topic, name.partition) + "/";
+    const std::string directory = log_dir + "/" + storage::partition_directory_name(name.topic, name.partition);
     checkpoints_[{log_dir, storage::kLogStartCheckpoint}][{name.topic, name.partition}] = log.start_offset;
     checkpoints_[{log_dir, storage::kReplicationCheckpoint}][{name.topic, name.partition}] = log.end_offset;
     log.segment();
@@ -84,7 +86,7 @@ class RestoredDirectories {
     auto done = disk_.create_directory(directory).get();
     for (auto& [file, bytes] : log.files) {
       if (done)
-        done = storage::write_atomically(disk_, directory + file, std::move(bytes),
+        done = storage::write_atomically(disk_, fmt::format("{}/{}", directory, file), std::move(bytes),
                                          storage::NameDurability::with_directory)
                    .run_inline();
     }

@@ -83,7 +83,7 @@ class SecondCluster {
     Settings settings = draw_tiered_node_settings(fault.random.branch("settings"));
     settings.insert({{"process.roles", "broker,controller"},
                      {"node.id", "1"},
-                     {"log.dirs", "/data"},
+                     {"log.dirs", "/data/logs"},
                      {"muir.shards", "2"},
                      {"listeners", fmt::format("PLAINTEXT://{0}:{1},CONTROLLER://{0}:{2}", machine_.name, kClientPort,
                                                kControllerPort)},
@@ -95,7 +95,7 @@ class SecondCluster {
     server::FormatArguments arguments{.cluster_id = kClusterId};
     arguments.source = source_;
     run([arguments] { return server::run_format(arguments); });
-    process_->wait_for_exit();
+    if (process_->wait_for_exit() != 0) violation("no progress", "failed to format " + machine_.name);
   }
   SecondCluster(const SecondCluster&) = delete;
   ~SecondCluster() { process_->kill(); }
@@ -105,7 +105,9 @@ class SecondCluster {
     run([source = source_] {
       const auto loaded = server::load_configuration(source);
       const auto store = server::open_tiered_store(loaded->config);
-      return server::restore_node(loaded->config, *store, {.accepts_loss = true, .executes = true}) ? 0 : 1;
+      const auto restored = server::restore_node(loaded->config, *store, {.accepts_loss = true, .executes = true});
+      if (!restored) fmt::print(stderr, "{}\n", restored.error().message);
+      return restored ? 0 : 1;
     });
     if (process_->wait_for_exit(now() + 5s) != 0) return;
     start();
@@ -128,7 +130,7 @@ class SecondCluster {
     if (!repeat([&] { return client_.try_create_topic(partition.topic, 1, settings); }) || !upload_more(partition))
       return;
     process_->kill();
-    std::erase_if(machine_.disks["data"]->find("")->entries,
+    std::erase_if(machine_.disks["data"]->find("logs")->entries,
                   [](const auto& entry) { return entry.first.starts_with("__remote_log"); });
     const auto before = manifests_of(fault_.cluster, partition.topic);
     start();
