@@ -34,8 +34,8 @@ Offset first_stored_offset(const RemoteSegments& segments, LogHistory history) {
   const Offset known = history.epochs.empty() ? history.log_start : history.epochs.front().start_offset;
   if (history.log_start < known && known <= history.local_start && segments.containing(known + -1).empty())
     history.log_start = known;
-  // Without a recorded deletion, the metadata of the missing segments may only be lost.
-  Offset first = std::min(history.local_start, std::max(history.log_start, segments.deleted_end()));
+  // Unless the epochs or a deleted segment record a deletion, the metadata of the missing segments may only be lost.
+  Offset first = std::min(history.local_start, std::max({history.log_start, known, segments.deleted_end()}));
   for (const RemoteSegment& segment : segments.reaching(history.log_start)) {
     if (segment.state == RemoteState::copy_finished) first = std::min(first, segment.start_offset);
     if (first <= history.log_start) return history.log_start;

@@ -51,6 +51,13 @@ TEST_F(RemoteExpiry, TakesAGapForADeletionOnlyIfTheEpochsAgree) {
   EXPECT_EQ(plan().log_start, Offset{35});
 }
 
+TEST_F(RemoteExpiry, SkipsOffsetsBeforeTheFirstSegmentOnlyIfTheEpochsHaveNone) {
+  history = history_of(0, 30, 40, {{0, 0}});
+  EXPECT_EQ(plan().log_start, Offset{0});
+  history = history_of(0, 30, 40, {{0, 13}});
+  EXPECT_EQ(plan().log_start, Offset{10});
+}
+
 TEST_F(RemoteExpiry, KeepsAnotherHistoryUntilItIsPastRetention) {
   history = history_of(0, 0, 0, {{2, 0}});
   EXPECT_TRUE(plan().deleted.empty());

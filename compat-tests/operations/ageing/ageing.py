@@ -33,11 +33,12 @@ from operations.ageing.churn import DAY_MS, PLACED, churn
 
 ROUND_SECONDS, ROUND_HOURS, RESTART_ROUNDS, SCRAPE_ROUNDS = 3600 / 1460, 6, 20, 6
 GROWTH_MAX = 1.1
-# Timers do not follow the time of day, so they are shortened.  Sizes are as much smaller as the load is.
+# Timers do not follow the time of day, so they are shortened.  Sizes are as much smaller as the load is.  A log
+# shrinks after each snapshot, so a quarter of the run needs many of them.
 SETTINGS = {
     **dict.fromkeys(["offsets.retention.check.interval.ms", "producer.id.expiration.check.interval.ms", "log.cleaner.backoff.ms",
                      "transaction.remove.expired.transaction.cleanup.interval.ms", "muir.tenants.usage.interval.ms"], "2000"),
-    "metadata.log.max.record.bytes.between.snapshots": "100000", "log.segment.delete.delay.ms": "0", "muir.shards": "2",
+    "metadata.log.max.record.bytes.between.snapshots": "10000", "log.segment.delete.delay.ms": "0", "muir.shards": "2",
     "group.consumer.session.timeout.ms": "1000", "group.consumer.min.session.timeout.ms": "1000",
     "group.consumer.heartbeat.interval.ms": "500", "group.consumer.min.heartbeat.interval.ms": "500",
     "group.min.session.timeout.ms": "100", "group.initial.rebalance.delay.ms": "0",
