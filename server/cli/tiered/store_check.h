@@ -27,7 +27,7 @@ struct StoreFindings {
   std::vector<storage::RemoteRecord> missing;   // In the metadata, and without usable objects.
   std::vector<storage::RemoteRecord> unlisted;  // Complete and within their logs, but not in the metadata.
   std::size_t newer_count = 0;                  // Such segments of another owner.
-  std::int64_t state_time_ms = 0;               // Of the last upload of the state to this store, if that is recent.
+  std::int64_t state_time_ms = 0;               // When the state was last uploaded here, or 0 if not recently.
   std::optional<StoreClaim> claim;
   StoreClaim::Verdict verdict;
 };

@@ -23,7 +23,7 @@ struct ListedSegment {
   std::map<std::string_view, std::uint64_t> sizes;  // By suffix.
   std::optional<storage::RemoteSegment> segment;    // The manifest's record.  Set only if there is no problem.
   std::size_t original_bytes = 0;
-  std::int64_t modified_ms = 0;  // Of the newest object.
+  std::int64_t modified_ms = 0;  // When its newest object was written.
   bool is_archived = false;
   std::string unverified;  // Why its records could not be checked.
   bool is_encrypted_at_rest = false;
