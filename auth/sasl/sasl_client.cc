@@ -1,6 +1,5 @@
 #include "auth/sasl/sasl_client.h"
 
-#include <charconv>
 #include <cstdint>
 #include <cstring>
 #include <optional>
@@ -12,25 +11,17 @@
 
 #include "auth/sasl/client_ticket.h"
 #include "auth/sasl/cyrus_library.h"
+#include "auth/sasl/digest.h"
+#include "auth/sasl/scram_client.h"
 #include "auth/sasl/scram_credential.h"
+#include "wire/codec/base64.h"
 
 namespace muir::auth {
 namespace {
 
 using cyrus::callback;
 
-// SCRAM: a server that is not the user's broker could ask for so few iterations that the proof gives the password away,
-// or for so many that the client computes for minutes.
-constexpr std::int32_t kIterationsMax = 1'000'000;
-
-bool asks_for_odd_iterations(std::string_view challenge) {
-  const auto at = challenge.find(",i=");
-  if (at == std::string_view::npos) return false;  // The last message of the server, or none of SCRAM.
-  std::int32_t iterations = 0;
-  const std::string_view number = challenge.substr(at + 3);
-  const auto read = std::from_chars(number.data(), number.data() + number.size(), iterations);
-  return read.ec != std::errc{} || iterations < kScramIterationsMin || iterations > kIterationsMax;
-}
+constexpr std::size_t kClientNonceBytes = 24;
 
 OwnedBytes owned(const char* bytes, unsigned size) {
   const ByteView view(reinterpret_cast<const std::byte*>(bytes), size);
@@ -49,7 +40,7 @@ void note_plugin(client_sasl_mechanism_t* /*mechanism*/, sasl_info_callback_stag
 }  // namespace
 
 std::optional<std::string> missing_plugin(const std::string& mechanism) {
-  if (mechanism != "PLAIN" && mechanism != "GSSAPI" && !parse_scram_mechanism(mechanism)) return std::nullopt;
+  if (mechanism != "PLAIN" && mechanism != "GSSAPI") return std::nullopt;
   bool is_found = false;
   if (cyrus::start_client() == nullptr) ::sasl_client_plugin_info(mechanism.c_str(), note_plugin, &is_found);
   if (is_found) return std::nullopt;
@@ -92,6 +83,7 @@ struct SaslClient::Session {
                                          {SASL_CB_LIST_END, nullptr, nullptr}};
   std::optional<ClientTicket> ticket;  // Outlives the connection, which uses it.
   cyrus::ConnectionPtr connection;
+  std::optional<ScramClient> scram;  // Takes the place of the connection.
 };
 
 SaslClient::SaslClient(std::unique_ptr<Session> session) : session_(std::move(session)) {}
@@ -99,9 +91,16 @@ SaslClient::SaslClient(SaslClient&&) noexcept = default;
 SaslClient::~SaslClient() = default;
 
 SaslClient::Result<SaslClient> SaslClient::begin(Login login) {
-  if (const char* const problem = cyrus::start_client()) return std::string("Cyrus SASL cannot start: ") + problem;
   SaslClient client(std::make_unique<Session>(std::move(login)));
   Session& session = *client.session_;
+  if (const auto scram = parse_scram_mechanism(session.login.mechanism)) {
+    session.scram.emplace(*scram, session.login.user, session.login.password,
+                          wire::to_base64(random_bytes(kClientNonceBytes)));
+    const std::string first = session.scram->first();
+    client.first_ = owned(first.data(), static_cast<unsigned>(first.size()));
+    return client;
+  }
+  if (const char* const problem = cyrus::start_client()) return std::string("Cyrus SASL cannot start: ") + problem;
   const std::string& service = session.login.service_name;
   sasl_conn_t* connection = nullptr;
   int outcome = ::sasl_client_new(service.empty() ? "kafka" : service.c_str(), session.login.host.c_str(), nullptr,
@@ -128,8 +127,12 @@ SaslClient::Result<SaslClient> SaslClient::begin(Login login) {
 }
 
 SaslClient::Result<OwnedBytes> SaslClient::respond(ByteView challenge) {
-  if (session_->login.mechanism.starts_with("SCRAM-") && asks_for_odd_iterations(as_text(challenge)))
-    return session_->login.mechanism + ": the server asks for a number of iterations that is not safe";
+  if (session_->scram) {
+    auto response = session_->scram->respond(as_text(challenge));
+    if (!response) return session_->login.mechanism + ": " + response.error();
+    is_complete_ = response->empty();
+    return response;
+  }
   const char* message = nullptr;
   unsigned size = 0;
   const int outcome = ::sasl_client_step(session_->connection.get(), reinterpret_cast<const char*>(challenge.data()),

@@ -10,8 +10,8 @@
 
 namespace muir::auth {
 
-// The client's side of a login, by Cyrus SASL: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and GSSAPI.  Bytes in, bytes out.
-// Each mechanism is a plug-in of the system (Debian's libsasl2-modules and libsasl2-modules-gssapi-mit).
+// The client's side of a login: PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and GSSAPI.  Bytes in, bytes out.
+// PLAIN and GSSAPI are plug-ins of Cyrus SASL (Debian's libsasl2-modules and libsasl2-modules-gssapi-mit).
 // Owner: one thread.
 class SaslClient {
  public:

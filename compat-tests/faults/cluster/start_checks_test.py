@@ -70,12 +70,11 @@ class MissingPlugIn(StartCase):
                                       "listener.security.protocol.map": ",".join(map(":".join, protocols.items()))})
 
     def test_a_member_of_a_cluster_stops_and_names_the_package(self) -> None:
-        scram = f'{SCRAM} username="node" password="secret";'
         kerberos = keytab_login(self.folder / "node.keytab", "node/127.0.0.1@MUIR.TEST")
         for roles, listener, mechanism, login, package in (
                 ([BOTH] * 2, "PLAINTEXT", "PLAIN", PLAIN_LOGIN, "libsasl2-modules"),
-                (["broker", "controller"], "PLAINTEXT", "SCRAM-SHA-512", scram, "libsasl2-modules"),
-                (["broker", "controller"], "CONTROLLER", "SCRAM-SHA-256", scram, "libsasl2-modules"),
+                (["broker", "controller"], "PLAINTEXT", "PLAIN", PLAIN_LOGIN, "libsasl2-modules"),
+                (["broker", "controller"], "CONTROLLER", "PLAIN", PLAIN_LOGIN, "libsasl2-modules"),
                 (["controller"] * 2, "CONTROLLER", "GSSAPI", kerberos, "libsasl2-modules-gssapi-mit")):
             with self.subTest(roles=roles, listener=listener, mechanism=mechanism):
                 node = self.with_logins(roles, listener, mechanism, login).node(1)
