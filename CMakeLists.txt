@@ -190,7 +190,8 @@ muir_library(server/broker/links/state DEPENDS wire/base wire/codec wire/schema 
              server/coordinator/machine server/coordinator/group server/coordinator/consumer_group
              server/coordinator/share_state server/coordinator/transaction server/broker/services
              server/broker/links/context server/broker/links/source server/broker/client)
-muir_library(server/broker/links/driver DEPENDS wire/base server/runtime server/metadata server/metadata/links
+muir_library(server/broker/links/driver DEPENDS auth/acl auth/sasl wire/record storage/log server/request server/tenancy/tenant server/broker/tenants
+             wire/base server/runtime server/metadata server/metadata/links
              server/kraft/channel server/coordinator/host server/broker/links/context server/broker/links/source
              server/broker/links/mirror server/broker/links/state server/broker/links/import)
 muir_library(server/broker/links/import DEPENDS wire/base wire/codec server/runtime server/metadata server/metadata/links

@@ -23,6 +23,7 @@ struct PrivateCall {
     setup,
     command,
     hand_over,
+    source,
     deletion,
     poll,
     salt,

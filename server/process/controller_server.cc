@@ -7,6 +7,7 @@
 #include "server/kraft/channel/registration_fields.h"
 #include "server/kraft/quorum/bootstrap_checkpoint.h"
 #include "server/metadata/link_resources.h"
+#include "server/metadata/links/link_record.h"
 #include "server/metadata/registration_fields.h"
 #include "server/metadata/supported_features.h"
 #include "server/process/log_end_survey.h"
@@ -157,7 +158,7 @@ Task<Result<wire::ErrorCode>> ControllerServer::send_registration() {
   request.incarnation_id = incarnation_;
   add_listeners(request, advertised_);
   SupportedFeatures features = supported_features();
-  features.emplace(kLinksFeature, FeatureRange{0, 1});
+  features.emplace(kLinksFeature, FeatureRange{0, kLinksLevelMax});
   features.emplace(kLogReportsFeature, FeatureRange{0, 1});
   copy_features(features, request.features);
   wire::ControllerRegistrationResponse response;

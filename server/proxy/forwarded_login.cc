@@ -44,6 +44,7 @@ Task<Result<EncodedResponse>> forward_raw_token(RequestContext& ctx, ByteView to
   if (!upstream) co_return upstream.error();
   wire::SaslAuthenticateRequest request;
   request.auth_bytes = token;
+  client.note_login_message(token);
   wire::SaslAuthenticateResponse response;
   const MessagePair messages(request, response);
   const auto received = co_await (*upstream)->call(messages, 0);
@@ -70,6 +71,17 @@ void expect_raw_tokens(ProxiedClient& client, ByteView handshake) {
   if (is_kerberos) client.forward_raw_token = forward_raw_token<true>;
 }
 
+void note_login_step(const RequestContext& ctx, ProxiedClient& client, ByteView body) {
+  wire::Reader reader(body);
+  wire::SaslHandshakeRequest handshake;
+  wire::SaslAuthenticateRequest step;
+  if (ctx.api_key == wire::ApiKey::SASL_HANDSHAKE) {
+    if (decode(reader, ctx.api_version, handshake)) client.note_mechanism(handshake.mechanism);
+  } else if (decode(reader, ctx.api_version, step)) {
+    client.note_login_message(step.auth_bytes);
+  }
+}
+
 Task<Result<EncodedResponse>> forward_login(RequestContext& ctx, ProxiedClient& client, ByteView body) {
   const bool has_raw_tokens = ctx.api_key == wire::ApiKey::SASL_HANDSHAKE && ctx.api_version == 0;
   const std::int16_t version = has_raw_tokens ? std::int16_t{1} : ctx.api_version;  // Both have the same fields.
@@ -86,6 +98,7 @@ Task<Result<EncodedResponse>> forward_login(RequestContext& ctx, ProxiedClient& 
   if (ctx.api_key == wire::ApiKey::SASL_AUTHENTICATE && has_succeeded) {
     if (const std::string_view why = note_success(ctx); !why.empty()) co_return refuse_login(ctx, why);
   }
+  if (has_succeeded) note_login_step(ctx, client, body);
   if (has_raw_tokens && has_succeeded) expect_raw_tokens(client, body);
   auto response = ctx.begin_response();
   if (response) response->writer.write_view(received->body);

@@ -113,7 +113,8 @@ class ForwardedRequest {
   Task<Result<EncodedResponse>> respond();
 
   GatedRequest& gated() { return gated_; }
-  Task<void> collect_producer_ids();
+  void note_activity();
+
   // Returns whether the connection is still read after this request has failed.
   bool survives_failure() { return client_.turned() != nullptr && client_.turned()->survives_failure(); }
 
@@ -129,6 +130,7 @@ class ForwardedRequest {
   template <class Work>
   Task<Result<>> run(bool is_large, Work work);
   Result<> decode_request();
+  Result<> read_activity();
   Result<> encode_request(wire::Writer& writer, OutgoingRequest& outgoing);
   Task<Result<>> prepare_request();
   void begin();
@@ -164,6 +166,7 @@ class ForwardedRequest {
 
   UpstreamResponse received_;
   RewrittenAddresses addresses_;
+  std::optional<RequestActivity> activity_;   // Nothing unless a link needs it.
   std::optional<wire::AnyMessage> response_;  // Nothing if it is not decoded.
   bool is_response_changed_ = false;
 };
@@ -233,6 +236,7 @@ Result<> ForwardedRequest::encode_request(wire::Writer& writer, OutgoingRequest&
 void ForwardedRequest::begin() {
   gated_.begin();
   route_ = client_.route();
+  if (route_->is_linked && RequestActivity::needs_response(ctx_.api_key)) activity_.emplace();
   if (!has_response_) client_.note_silent_write();
   if (RequestAccess::is_needed(ctx_)) access_.emplace(ctx_, calls_.emplace(ctx_, client_));
 }
@@ -268,14 +272,26 @@ Task<Result<UpstreamConnection*>> ForwardedRequest::relay() {
   co_return connected->get();
 }
 
-Task<void> ForwardedRequest::collect_producer_ids() {
-  std::vector<std::int64_t> ids;
-  const auto find = [this, &ids] {
-    ids = producer_ids_in(ctx_.api_key, ctx_.api_version, body_, ctx_.decoded_bytes_max());
-    return Result<>(ok());
-  };
-  [[maybe_unused]] const auto found = co_await run(is_large_message(body_.size()), find);
-  for (const std::int64_t id : ids) client_.gate().findings.add_producer_id(id);
+// The broker rejects a malformed request.
+Result<> ForwardedRequest::read_activity() {
+  if (request_) {
+    activity_->read_request(*request_, version_);
+    return ok();
+  }
+  wire::AnyMessage request(*wire::find_request(ctx_.api_key));
+  wire::Reader reader(body_, ctx_.decoded_bytes_max());
+  if (wire::VersionCodec(ctx_.api_version).decode(request.table(), reader, request.get()))
+    activity_->read_request(request, version_);
+  return ok();
+}
+
+// A reload may have added the link while the request was in flight.
+void ForwardedRequest::note_activity() {
+  if (!activity_ && route_ && is_produce() && client_.gate().state().collects_ids()) {
+    activity_.emplace();
+    [[maybe_unused]] const auto read = read_activity();
+  }
+  if (activity_ && !gated_.is_outdated()) client_.note_activity(*activity_);
 }
 
 Task<Result<>> ForwardedRequest::send() {
@@ -303,9 +319,15 @@ Task<Result<>> ForwardedRequest::send() {
     if (is_relayed) upstream = co_await relay();
     if (!upstream) co_return upstream.error();
     if (*upstream == nullptr) co_return ok();
+  }
+  if (activity_ && RequestActivity::needs_request(ctx_.api_key)) {
+    const auto read = [this] { return read_activity(); };
+    passed = co_await run(is_large_message(body_.size()), read);
+  }
+  if (request_) {
     const auto encode = [this, &writer, &outgoing] { return encode_request(writer, outgoing); };
-    prepared = co_await run(is_large_message(body_.size()), encode);
-    if (!prepared) co_return prepared;
+    const auto encoded = co_await run(is_large_message(body_.size()), encode);
+    if (!encoded) co_return encoded;
   } else {
     outgoing.pieces.push_back(request_frame());
   }
@@ -337,6 +359,7 @@ Result<> ForwardedRequest::decode_response() {
 Result<> ForwardedRequest::read_response() {
   const auto decoded = decode_response();
   if (!decoded) return decoded;
+  if (activity_) activity_->read_response(*response_, version_);
   addresses_ =
       rewrite_addresses(response_table_, version_, response_->get(), route_->settings.addresses, *route_->cluster);
   if (auto* const metadata = route_->is_linked ? response_->as<wire::MetadataResponse>() : nullptr)
@@ -351,9 +374,14 @@ Task<Result<>> ForwardedRequest::receive() {
   if (!received) co_return client_.fail(received.error());
   gated_.set_awaits_response(false);
   received_ = std::move(*received);
-  if (!access_ && !can_have_addresses(response_table_, version_)) co_return ok();
+  const bool may_change = access_ || can_have_addresses(response_table_, version_);
+  if (!may_change && !activity_) co_return ok();
   const auto read = [this] { return read_response(); };
   const auto decoded = co_await run(is_large_message(received_.body.size()), read);
+  if (!may_change) {
+    response_.reset();
+    co_return ok();
+  }
   if (!decoded) co_return malformed(decoded.error());
   received_.frame.lease.grow(static_cast<std::int64_t>(decoded_bytes_));
   if (addresses_.unlisted) report_unlisted(ctx_.session(), *addresses_.unlisted);
@@ -436,7 +464,7 @@ Task<Result<EncodedResponse>> finish(std::unique_ptr<ForwardedRequest> request, 
   Result<EncodedResponse> response = sent->error();
   if (*sent) response = co_await request->respond();
   GatedRequest& gated = request->gated();
-  if (gated.needs_producer_ids()) co_await request->collect_producer_ids();
+  request->note_activity();
   if (response && !response->is_silent && gated.is_blocked()) {
     const auto passed = co_await gated.pass();
     if (!passed) response = passed.error();

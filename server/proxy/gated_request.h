@@ -37,12 +37,10 @@ class GatedRequest {
 
   void set_awaits_response(bool awaits) { awaits_response_ = awaits; }
 
-  // Producer ids are collected when a write ends.  So they include the writes in flight when the watch began.
-  bool needs_producer_ids() const { return gate_.state().collects_ids() && is_counted(); }
+  bool is_outdated() const { return has_begun_ && turns_ != client_.turns(); }
 
  private:
   bool is_counted() const { return has_begun_ && effect_ == RequestEffect::write; }
-  bool is_outdated() const { return has_begun_ && turns_ != client_.turns(); }
 
   ProxiedClient& client_;
   SwitchGate& gate_;

@@ -45,6 +45,7 @@ ConfigResult<std::shared_ptr<ListenerLink>> ListenerLink::read(const ConfigMap& 
   if (values.text("link.name").empty()) return std::shared_ptr<ListenerLink>();
   auto link = std::make_shared<ListenerLink>();
   link->name = values.text("link.name");
+  link->is_required = values.boolean("link.required");
   link->proxy_id = values.optional_text("id").value_or(default_proxy_id(upstream.listener));
   const auto read_route = [&](const std::string& prefix, const ConfigMap& base, RouteSettings& out) -> ConfigResult<> {
     ConfigMap own = with_upstream_from(prefix, base);

@@ -17,6 +17,7 @@ struct ListenerLink {
 
   std::string name;
   std::string proxy_id;
+  bool is_required = true;  // Otherwise a proxy that cannot reach the link at its start uses the upstream cluster.
   RouteSettings destination;
   RouteSettings polled_upstream;
   RouteSettings polled_destination;

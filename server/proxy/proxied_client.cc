@@ -132,6 +132,29 @@ Task<Result<>> ProxiedClient::wait_at_gate(RequestEffect effect, bool has_begun)
   co_return ok();
 }
 
+void ProxiedClient::note_login_message(ByteView message) {
+  if (!mechanism_.empty()) login_ = login_in(std::exchange(mechanism_, ""), as_text(message));
+}
+
+// A member sends heartbeats, so it needs no lease.
+void ProxiedClient::note_activity(RequestActivity& activity) {
+  ClientActivity& all = gate_.findings.activity;
+  const Instant now = services_.clock.now();
+  const bool is_watched = gate_.state().collects_ids();
+  if (login_ && leases_.empty() && !activity.uses.empty()) activity.uses.push_back(*login_);
+  for (ClientUse& use : activity.uses) {
+    if (login_) use.user = login_->user;
+    const ClientActivity::Lease lease = all.add_use(use, now);
+    if (use.member.empty()) leases_.insert(lease);
+  }
+  for (const auto& [id, name] : activity.topic_names) all.name_topic(id, name);
+  for (const RequestActivity::Write& write : activity.writes)
+    if (!write.is_rejected && (is_watched || !write.offsets))
+      all.add_write(write.topic, write.partition, write.offsets, now);
+  for (const std::int64_t id : activity.producer_ids)
+    if (is_watched) gate_.findings.add_producer_id(id);
+}
+
 void ProxiedClient::request_ended() {
   if (--requests_ == 0 && turned_ && !is_client_closed_) turned_->idle();
 }

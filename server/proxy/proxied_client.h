@@ -3,9 +3,11 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "server/proxy/access/access_services.h"
+#include "server/proxy/request_activity.h"
 #include "server/proxy/tenant_gate.h"
 #include "server/proxy/turned_connection.h"
 #include "server/proxy/upstream_dial.h"
@@ -60,6 +62,11 @@ class ProxiedClient final : public ProxySession, private SwitchGate::GateClient 
   void write_ended(bool is_resolved);
   void note_silent_write() { silent_write_at_ = services_.clock.now(); }
   void note_software(std::string_view name);
+  // Called when a request ends.  So the writes include those that were in flight when a switch began to watch.
+  void note_activity(RequestActivity& activity);
+  // For a client that passes its credentials through.  The mechanism is followed by its messages.
+  void note_mechanism(std::string_view mechanism) { mechanism_ = mechanism; }
+  void note_login_message(ByteView message);
   void note_transactional_offsets() { sends_transactional_offsets_ = true; }
 
  private:
@@ -97,6 +104,9 @@ class ProxiedClient final : public ProxySession, private SwitchGate::GateClient 
   std::int32_t writes_ = 0;
   std::optional<Instant> silent_write_at_;  // The time of its last Produce with acks=0.
   std::vector<Sleep*> waits_;
+  std::string mechanism_;  // Until its first message.
+  std::optional<ClientUse> login_;
+  std::set<ClientActivity::Lease> leases_;
   std::unique_ptr<TurnedConnection> turned_;
 };
 

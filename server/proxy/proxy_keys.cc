@@ -36,6 +36,7 @@ constexpr ConfigKey kKeys[] = {
     {"credentials", STRING, "replace", one_of("replace,passthrough"), HIGH},
     {"id", STRING, kNull, rule(Rule::Kind::non_empty_string), LOW},
     {"link.name", STRING, "", any_value(), MEDIUM},
+    {"link.required", BOOLEAN, "true", any_value(), LOW},
     {"routing", STRING, "port", one_of("port,sni"), HIGH},
     {"tenants.topic", STRING, "__muir_proxy_tenants", any_value(), LOW},
     {"upstream.bootstrap.servers", LIST, "", any_value(), HIGH},

@@ -3,14 +3,8 @@
 #include <algorithm>
 #include <initializer_list>
 
-#include "server/proxy/any_field.h"
-#include "wire/codec/any_message.h"
 #include "wire/codec/reader.h"
-#include "wire/codec/version_codec.h"
-#include "wire/record/batch.h"
 #include "wire/schema/metadata_request.h"
-#include "wire/schema/produce_request.h"
-#include "wire/schema/registry.h"
 
 namespace muir::server {
 namespace {
@@ -74,28 +68,6 @@ RelayTarget relay_target_of(wire::ApiKey api, bool has_response) {
   if (is_api_among(api, {METADATA, CREATE_TOPICS, DELETE_TOPICS, CREATE_PARTITIONS, CREATE_ACLS, DELETE_ACLS}))
     return RelayTarget::any_broker;
   return RelayTarget::nobody;
-}
-
-std::vector<std::int64_t> producer_ids_in(wire::ApiKey api, std::int16_t version, ByteView body,
-                                          std::size_t decoded_bytes_max) {
-  using enum wire::ApiKey;
-  if (!is_api_among(api, {PRODUCE, END_TXN, TXN_OFFSET_COMMIT})) return {};
-  wire::AnyMessage request(*wire::find_request(api));
-  wire::Reader reader(body, decoded_bytes_max);
-  if (!wire::VersionCodec(version).decode(request.table(), reader, request.get())) return {};
-  if (api != PRODUCE) {
-    const std::int16_t decoded_version = wire::schema_version(request.table(), version);
-    return {*find_field<std::int64_t>(*request.table().body, decoded_version, request.get(), "producer_id")};
-  }
-  std::vector<std::int64_t> ids;
-  for (const auto& topic : request.as<wire::ProduceRequest>()->topic_data) {
-    for (const auto& partition : topic.partition_data) {
-      const auto batch = wire::BatchView::parse(partition.records.bytes);  // Brokers accept only one.
-      const std::int64_t id = batch && batch->has_producer_id() ? batch->producer_id().value : kNoProducerId.value;
-      if (ids.empty() || ids.back() != id) ids.push_back(id);
-    }
-  }
-  return ids;
 }
 
 }  // namespace muir::server

@@ -32,8 +32,4 @@ enum class RelayTarget : std::uint8_t {
 };
 RelayTarget relay_target_of(wire::ApiKey api, bool has_response);
 
-// Returns the producer ids of the batches that a request makes a broker write, with -1 for batches that have none.
-std::vector<std::int64_t> producer_ids_in(wire::ApiKey api, std::int16_t version, ByteView body,
-                                          std::size_t decoded_bytes_max);
-
 }  // namespace muir::server

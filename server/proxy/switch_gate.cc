@@ -27,8 +27,10 @@ void GateFindings::expire(Instant now) {
 void SwitchGate::set(GateState next) {
   const bool turns = std::exchange(state_, next).side != next.side;
   if (next.is_open()) findings.producer_ids.clear();
+  if (next.is_open()) findings.activity.clear_offsets();
   if (turns) {
     findings.old_clients.clear();
+    findings.activity = {};
     close_abandoned();
   }
   List<GateClient> clients;

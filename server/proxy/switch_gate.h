@@ -8,6 +8,7 @@
 
 #include <boost/intrusive/list.hpp>
 
+#include "server/proxy/client_activity.h"
 #include "server/proxy/gate_state.h"
 #include "server/runtime/shard.h"
 
@@ -30,6 +31,7 @@ struct GateFindings {
   std::set<std::int64_t> producer_ids;
   std::map<std::string, Instant> old_clients;
   std::set<std::string> addresses;  // The proxy's own, on its connections to brokers.
+  ClientActivity activity;
 };
 
 // Holds the requests of one listener during the switch of a link, and counts its writes in flight.  A listener without

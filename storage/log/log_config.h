@@ -51,7 +51,9 @@ struct LogConfig {
   std::int64_t remote_copy_lag_bytes = -1;  // remote.copy.lag.bytes
   std::int64_t remote_copy_lag_ms = 0;      // remote.copy.lag.ms
 
-  bool is_copy = false;  // A link sets the log start, which takes the place of retention.
+  bool is_copy = false;       // A link sets the log start, which takes the place of retention.
+  bool is_closed = false;     // A switch has moved the topic, so clients cannot append.
+  bool is_protected = false;  // Clients cannot delete records.
 
   // A broker's, not a topic's.
   std::int64_t producer_id_expiration_ms = 86'400'000;    // producer.id.expiration.ms

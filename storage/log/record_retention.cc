@@ -22,6 +22,22 @@ std::int64_t old_tombstone_horizon_ms(const CleanableLog& log, Offset first_dirt
 
 }  // namespace
 
+wire::BatchOptions rewriting_options(const wire::BatchView& batch) {
+  wire::BatchOptions options;
+  options.base_offset = batch.base_offset();
+  options.leader_epoch = batch.leader_epoch();
+  options.compression = {batch.compression(), {}};
+  options.timestamp_type = batch.timestamp_type();
+  options.log_append_time = batch.max_timestamp();
+  options.producer_id = batch.producer_id();
+  options.producer_epoch = batch.producer_epoch();
+  options.base_sequence = batch.base_sequence();
+  options.is_transactional = batch.is_transactional();
+  options.is_control = batch.is_control();
+  options.last_offset = batch.last_offset();
+  return options;
+}
+
 void append_empty_batch(const wire::BatchView& batch, OwnedBytes& out) {
   OwnedBytes header(batch.bytes().begin(), batch.bytes().begin() + wire::kBatchHeaderBytes);
   std::byte* const at = header.data();
@@ -193,19 +209,8 @@ Result<void> RecordRetention::write_as_v2(const wire::LegacyBatchView& message,
 
 Result<void> RecordRetention::write_again(const wire::BatchView& batch, ByteView records,
                                           std::optional<std::int64_t> horizon_ms, OwnedBytes& out) {
-  wire::BatchOptions options;
-  options.base_offset = batch.base_offset();
-  options.leader_epoch = batch.leader_epoch();
-  options.compression = {batch.compression(), {}};
-  options.timestamp_type = batch.timestamp_type();
-  options.log_append_time = batch.max_timestamp();
-  options.producer_id = batch.producer_id();
-  options.producer_epoch = batch.producer_epoch();
-  options.base_sequence = batch.base_sequence();
-  options.is_transactional = batch.is_transactional();
-  options.is_control = batch.is_control();
+  wire::BatchOptions options = rewriting_options(batch);
   options.delete_horizon_ms = horizon_ms;
-  options.last_offset = batch.last_offset();
   builder_.restart(options);
   wire::RecordReader reader(batch, records);
   wire::RecordView record;

@@ -92,4 +92,7 @@ class RecordRetention {
 // The header of `batch` without its records: what keeps its offsets and its producer's sequence.
 void append_empty_batch(const wire::BatchView& batch, OwnedBytes& out);
 
+// Returns the options for a batch that takes the place of `batch`.  It has no delete horizon.
+wire::BatchOptions rewriting_options(const wire::BatchView& batch);
+
 }  // namespace muir::storage

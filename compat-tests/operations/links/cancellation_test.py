@@ -46,6 +46,8 @@ class Cancellation(unittest.TestCase):
         linked.link("alter", "--set", "switch.step.delay.ms=")
         linked.switch()
         self.assert_rejected(linked, "cannot be cancelled", "cancel")
+        self.assertRaisesRegex(AssertionError, "POLICY_VIOLATION", linked.source.produce, "orders", [b"late"])
+        linked.source.link("reopen", "move", "--yes")
         linked.source.produce("orders", [b"late", b"later"])
         linked.wait_for_status(lambda status: status["late_records"] == 2)
         linked.link("delete", "--yes")

@@ -92,6 +92,7 @@ class Monitoring(unittest.TestCase):
         linked.link("alter", "--set", "topics.exclude=taken")
         linked.switch()
         self.assertEqual(api.get("links/move/report")["ends"], [{"topic": "orders", "partition": 0, "begin": 8, "end": 8}])
+        linked.source.link("reopen", "move", "--yes")
         linked.source.produce("orders", [b"late"] * 3)
         self.wait_for("muir_link_late_records", 3)
         linked.wait_for_status(lambda status: status["proxies"][0]["is_current"])

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""All replicas of a copy follow a truncation, missed tombstones and a reversal.  An emptied source removes nothing."""
+"""All replicas of a copy follow a truncation and a reversal.  An emptied or compacted source removes nothing."""
 
 from harness.links import Linked
 from operations.links import copied_logs as logs
@@ -23,11 +23,11 @@ def check_losses_at_source(linked: Linked) -> None:
     for topic in "diverged", "emptied":
         source.produce(topic, [b"new"] * 10)
     linked.link("resume")
-    for topic in "shorter", "diverged", "tombstones":
+    for topic in "shorter", "diverged":
         logs.wait_for_same_files(linked, topic)
     assert logs.leader_epoch(copy, "diverged") > epoch_before and logs.epoch_end(copy, "diverged", 0) == (0, 2)
-    linked.wait_until_copied("in-time")
-    assert copy.batches("in-time") == [*FIRST, batch_at(9)]
+    linked.wait_until_copied("in-time", "tombstones")
+    assert copy.batches("in-time") == copy.batches("tombstones") == [*FIRST, batch_at(9)]
     absent.start()
     for topic in "shorter", "diverged":
         logs.wait_for_same_files(linked, topic)
@@ -61,7 +61,7 @@ def main() -> None:
         linked.wait_until_switchable()
         check_losses_at_source(linked)
         check_reversal(linked)
-    print("three replicas followed truncations and tombstones, kept an emptied partition, and the reversal truncated")
+    print("three replicas followed truncations, kept an emptied partition, and the reversal truncated")
 
 
 if __name__ == "__main__":

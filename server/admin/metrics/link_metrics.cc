@@ -33,7 +33,7 @@ void write_driven_links(Exposition& out, const std::vector<LinkStatus>& statuses
     problems.add(labels, status.problems.size());
     late.add(labels, status.late_records);
     proxies.add(labels, status.proxies.size());
-    if (is_promoted_in(status.phase)) continue;
+    if (is_promoted_in(status.phase) && !status.is_drill) continue;
     silent.add(labels, std::ranges::count_if(status.proxies, is_silent_proxy));
     bytes.add(labels, status.lag.bytes);
     records.add(labels, status.lag.records);
@@ -57,7 +57,7 @@ void write_link_metrics(Exposition& out, const MetricSources& sources, const Met
   auto& drivers = out.gauge("muir_link_driver", "1 on the broker that drives the link, 0 on the others.");
   for (const LinkRecord& link : links) {
     const Labels labels{{"link", link.name}};
-    phases.add(labels.with("phase", boost::describe::enum_to_string(link.phase, "")), 1);
+    phases.add(labels.with("phase", is_in_drill(link) ? "drill" : boost::describe::enum_to_string(link.phase, "")), 1);
     drivers.add(labels, std::ranges::count(statuses, link.name, &LinkStatus::name));
   }
   write_driven_links(out, statuses);

@@ -7,6 +7,7 @@
 #include "server/kraft/channel/registration_fields.h"
 #include "server/kraft/quorum/unsupported_metadata.h"
 #include "server/metadata/link_resources.h"
+#include "server/metadata/links/link_record.h"
 #include "server/metadata/log_report.h"
 #include "server/metadata/registration_fields.h"
 #include "server/metadata/supported_features.h"
@@ -88,7 +89,7 @@ Task<wire::BrokerRegistrationResponse> BrokerLifecycle::send_registration(std::i
   add_listeners(request, advertised_);
   SupportedFeatures features = supported_features();
   if (has_key_source(config_)) features.emplace(kEncryptionFeature, FeatureRange{0, 1});
-  features.emplace(kLinksFeature, FeatureRange{0, 1});
+  features.emplace(kLinksFeature, FeatureRange{0, kLinksLevelMax});
   features.emplace(kLogReportsFeature, FeatureRange{0, 1});
   copy_features(features, request.features);
   request.rack = std::nullopt;

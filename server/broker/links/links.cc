@@ -20,9 +20,15 @@ constexpr std::chrono::seconds kLinkCatchUpTimeout{10};
 constexpr std::chrono::milliseconds kLinkRetryInterval{50};
 constexpr std::size_t kCallsToOneBrokerMax = 1'200;  // Each proxy has a poll that waits at the driver.
 
+bool needs_newest_level(const LinkChange& change) {
+  const LinkRecord changed{.settings = change.settings.value_or(ConfigMap())};
+  return links_level_of(changed) > 1 || change.notes.contains(kDrillNote) || !change.closed_topics.empty();
+}
+
 LinkReply read_salt(const MetadataImage& image, const LinkCall& call) {
   auto fields = from_link_json<ConfigMap>(call.body);
   if (!fields) return fields.error();
+  if (fields->contains("all")) return to_link_json(producer_id_salts(image));
   return to_link_json(producer_id_salt(image, (*fields)["prefix"]));
 }
 
@@ -112,13 +118,27 @@ Task<LinkReply> Links::serve(LinkCall call) {
 }
 
 // The request is a task of the shard, because the channel to the controller closes after the broker.
-Task<LinkResult<>> Links::change(LinkChange change) {
+Task<LinkResult<LinkChangeOutcome>> Links::decide(const LinkChange& change) {
   const Instant deadline = shard().clock().now() + kLinkChangeTimeout;
   LinkCall call{change.link, std::string(kLinkChangeVerb), to_link_json(change)};
   auto asked = calls_.run(shard().tasks(), ask_controller(std::move(call), deadline), deadline, "The controller");
   const LinkReply reply = co_await asked;
   if (!reply) co_return reply.error();
-  const auto outcome = from_link_json<LinkChangeOutcome>(*reply);
+  co_return from_link_json<LinkChangeOutcome>(*reply);
+}
+
+// An older controller would make a part of the change, so an empty one asks for its level first.
+Task<LinkResult<>> Links::change(LinkChange change) {
+  if (needs_newest_level(change)) {
+    if (auto supported = check_links_level(*image(), kLinksLevelMax); !supported) co_return supported;
+    LinkChange nothing;
+    nothing.link = change.link;
+    const auto asked = co_await decide(nothing);
+    if (!asked) co_return asked.error();
+    if (asked->level < kLinksLevelMax)
+      co_return LinkError{"The active controller does not support this. Run this release of Muir on it.", true};
+  }
+  const auto outcome = co_await decide(change);
   if (!outcome) co_return outcome.error();
   auto published = co_await catch_up(outcome->metadata_end, shard().clock().now() + kLinkCatchUpTimeout);
   if (!outcome->is_made) co_return LinkError{"The link was changed at the same time. Try again."};

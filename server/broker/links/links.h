@@ -53,6 +53,7 @@ class Links final : public LinkContext, public MetadataSubscriber {
  private:
   Task<LinkResult<>> catch_up(std::int64_t metadata_end, Instant deadline);
   Task<void> announce(std::int64_t metadata_end);
+  Task<LinkResult<LinkChangeOutcome>> decide(const LinkChange& change);
   Task<LinkReply> ask_controller(LinkCall call, Instant deadline);
   Task<LinkReply> ask_broker(NodeId broker, LinkCall call, std::chrono::milliseconds timeout);
 

@@ -27,6 +27,9 @@ struct LinkArguments {
   SwitchOptions switching;
   LinkDeletion deletion;
   bool waits = false;
+  bool skips_check = false;
+  bool accepts_loss = false;
+  bool ends_drill = false;
   bool is_confirmed = false;
 };
 
@@ -58,7 +61,8 @@ JsonResult run_alteration(LinkClient& client, const LinkArguments& given) {
         settings->try_emplace(key);
     }
   }
-  return as_json(client.change({given.name, "alter", to_link_json(LinkDefinition{*settings})}));
+  return as_json(client.change(
+      {given.name, "alter", to_link_json(LinkDefinition{.settings = *settings, .skips_check = given.skips_check})}));
 }
 
 JsonResult run_status(LinkClient& client, const LinkArguments& given) {
@@ -69,7 +73,8 @@ JsonResult run_status(LinkClient& client, const LinkArguments& given) {
 }
 
 JsonResult run_phase_change(LinkClient& client, const LinkArguments& given) {
-  return as_json(client.change({given.name, given.verb, {}}));
+  return as_json(
+      client.change({given.name, given.verb, to_link_json(LinkDefinition{.accepts_loss = given.accepts_loss})}));
 }
 
 JsonResult run_report(LinkClient& client, const LinkArguments& given) { return as_json(client.report(given.name)); }
@@ -88,9 +93,17 @@ JsonResult follow_switch(LinkClient& client, const LinkCall& start) {
   return as_json(status);
 }
 
+JsonResult in_drill(const LinkArguments& given) {
+  return operations::refused(
+      wire::ErrorCode::INVALID_REQUEST, "",
+      fmt::format("The link is in a drill. First run `muir link drill {} --end --yes`, which needs no source.",
+                  given.name));
+}
+
 JsonResult run_switch(LinkClient& client, const LinkArguments& given) {
   const auto status = client.status(given.name);
   if (!status) return status.error();
+  if (status->is_drill) return in_drill(given);
   if (given.is_confirmed) return follow_switch(client, {given.name, "switch", to_link_json(given.switching)});
   if (is_switch_in_progress(*status) || status->phase == LinkPhase::promoted)
     return follow_switch(client, {given.name, "status", {}});
@@ -102,6 +115,7 @@ JsonResult run_switch(LinkClient& client, const LinkArguments& given) {
 
 JsonResult run_failover(LinkClient& client, const LinkArguments& given) {
   auto status = client.status(given.name);
+  if (status && status->is_drill) return in_drill(given);
   if (status && status->phase != LinkPhase::promoted) {
     if (!given.is_confirmed) {
       return invalid_argument(fmt::format(
@@ -119,6 +133,28 @@ JsonResult run_failover(LinkClient& client, const LinkArguments& given) {
       print_notice("muir: warning", fmt::format("The proxy {} may still send its clients to the source.", proxy.id));
   }
   return run_report(client, given);
+}
+
+JsonResult run_drill(LinkClient& client, const LinkArguments& given) {
+  if (const auto status = client.status(given.name); !status) return status.error();
+  if (!given.is_confirmed) {
+    return invalid_argument(
+        given.ends_drill
+            ? "This would discard what was written to the copies during the drill. Stop its applications, and add "
+              "--yes to do it."
+            : "This would make the copies writable, and copy nothing until the drill ends. Add --yes to do it.");
+  }
+  return as_json(
+      follow_promotion(client, {given.name, given.ends_drill ? "end-drill" : "drill", to_link_json(given.switching)}));
+}
+
+JsonResult run_reopening(LinkClient& client, const LinkArguments& given) {
+  if (!given.is_confirmed)
+    return invalid_argument(
+        "This would let clients write to topics that have moved to another cluster. Add --yes to do it.");
+  JsonResult count = client.call({given.name, "reopen", {}});
+  if (!count) return count;
+  return json::object{{"name", given.name}, {"topics", *count}};
 }
 
 JsonResult run_reversal(LinkClient& client, const LinkArguments& given) {
@@ -191,14 +227,18 @@ void add_copying_verbs(const LinkVerbs& to) {
     to.given->source.add_to(command);
     to.given->source.add_tenants_to(command);
   }
-  to.given->source.add_to(to.add(run_alteration, show_status,
-                                 {"alter", "Change settings of a link; an empty value removes one",
-                                  "muir link alter move --set max.bytes.per.second=50000000"}));
+  const Command alter = to.add(run_alteration, show_status,
+                               {"alter", "Change settings of a link; an empty value removes one",
+                                "muir link alter move --set max.bytes.per.second=50000000"});
+  to.given->source.add_to(alter);
+  alter.add_flag("--no-check", to.given->skips_check, "Store a new address or login without trying it");
   to.add(run_status, show_status,
          {"status", "Show the lag and the remaining time of a link, or list all", "muir link status move --wait"})
       .add_flag("--wait", to.given->waits, "Wait until the lag is small and no problem is left");
   to.add(run_phase_change, show_phase, {"pause", "Stop copying for a while", "muir link pause move"});
-  to.add(run_phase_change, show_phase, {"resume", "Continue copying", "muir link resume move"});
+  to.add(run_phase_change, show_phase, {"resume", "Continue copying", "muir link resume move"})
+      .add_flag("--accept-loss", to.given->accepts_loss,
+                "Discard here the records, offsets and topics that the source has lost");
 }
 
 void add_switch_options(const Command& command, SwitchOptions& options) {
@@ -208,6 +248,9 @@ void add_switch_options(const Command& command, SwitchOptions& options) {
   command.add("--without-proxy", options.without_proxies, "Id of a proxy that you have stopped; may be repeated")
       .take_one_value();
   command.add("--proxy-host", options.proxy_hosts, "Address that the source sees for a proxy, or *; may be repeated")
+      .take_one_value();
+  command
+      .add("--accept", options.accepted, "CODE or CODE:SUBJECT of a finding that must not cancel it; may be repeated")
       .take_one_value();
   command.add_flag("--no-proxy", options.needs_no_proxy, "Switch without proxies; you have stopped all clients");
 }
@@ -227,6 +270,21 @@ void add_promotion_verbs(const LinkVerbs& to) {
          {.name = "failover",
           .description = "Make the copies writable without the source; what was not copied is lost",
           .example = "muir link failover standby --yes",
+          .effect = kDestructive})
+      .add_flag("--skip-offline", to.given->switching.skips_offline,
+                "Do not wait for partitions that take no writes here");
+  const Command drill = to.add(run_drill, show_drill,
+                               {.name = "drill",
+                                .description = "Rehearse a failover; the source and its clients go on",
+                                .example = "muir link drill standby --yes",
+                                .effect = kDestructive});
+  drill.add_flag("--skip-offline", to.given->switching.skips_offline,
+                 "With --end: do not wait for replicas that are lost");
+  drill.add_flag("--end", to.given->ends_drill, "Discard the writes of the drill, and follow the source again");
+  to.add(run_reopening, show_reopening,
+         {.name = "reopen",
+          .description = "Let clients write to the topics that a switch has closed in this cluster",
+          .example = "muir link reopen move --yes",
           .effect = kDestructive});
   to.add(run_report, show_promotion,
          {"report", "Show the offsets and transactions of a switch or failover", "muir link report standby"});

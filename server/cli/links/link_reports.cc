@@ -59,13 +59,14 @@ json::object summary_of(const LinkStatus& status) {
   const bool is_exact = status.is_measured && status.problems.empty() && status.phase != LinkPhase::paused;
   const std::string lag = (is_exact ? "" : "at least ") + lag_text(status.lag);
   return {{"name", status.name},
-          {"phase", cell_text(to_link_json(status.phase)) + (status.step.empty() ? "" : ", step " + status.step)},
+          {"phase", (status.is_drill ? "drill" : cell_text(to_link_json(status.phase))) +
+                        (status.step.empty() ? "" : ", step " + status.step)},
           {"source", settings.text("source.bootstrap.servers", "-")},
-          {"tenant", settings.text("tenant", "-")},
+          {"tenant", settings.text("tenant", carries_tenants({.settings = status.settings}) ? "(all)" : "-")},
           {"driver", status.driver < 0 ? "none" : fmt::format("broker {}", status.driver)},
           {"copies", fmt::format("topics {}, partitions {}, groups {}, transactional ids {}", status.topic_count,
                                  status.partition_count, status.groups, status.transactions)},
-          {"lag", is_promoted_in(status.phase) ? "-" : lag},
+          {"lag", is_promoted_in(status.phase) && !status.is_drill ? "-" : lag},
           {"rate", bytes_text(status.bytes_per_second) + "/s"},
           {"remaining", remaining_text(status)},
           {"pause", time_text(pause_ms_of(status))},
@@ -129,6 +130,7 @@ json::object row_of(const LinkRange& range) {
   json::object row = to_link_json(range).as_object();
   row["count"] = nullptr;
   if (range.begin >= 0 && range.end >= 0) row["count"] = std::max<std::int64_t>(range.end - range.begin, 0);
+  if (range.begin < 0) row["begin"] = nullptr;
   if (range.end < 0) row["end"] = nullptr;
   return row;
 }
@@ -225,6 +227,8 @@ void show_switch(const json::value& result, Report& report) {
   const auto status = message_of<LinkStatus>(result);
   if (!is_promoted_in(status.phase))
     return report.add_sentence("The switch was cancelled, and clients stay with the source. " + status.cancellation);
+  report.add_sentence(status.is_source_closed ? "The moved topics are closed for writes at the source."
+                                              : "The source still accepts writes. Close it by a firewall or ACLs.");
   report.add_sentence(
       fmt::format("Switched the link {}. This cluster serves its clients now.{}", status.name,
                   status.pause_ms < 0 ? "" : fmt::format(" Writes paused for {} ms.", pause_ms_of(status))));
@@ -237,6 +241,8 @@ void show_switch(const json::value& result, Report& report) {
 
 void show_promotion(const json::value& result, Report& report) {
   const auto promotion = message_of<PromotionReport>(result);
+  if (promotion.is_drill)
+    report.add_sentence("This is a drill. A failover at its beginning would have had this report.");
   report.add_sentence(promotion.is_failover
                           ? "Promoted by a failover. The source's records from COPY-END on are not here. SOURCE-END is "
                             "the last end that the link saw; the source may have more."
@@ -248,6 +254,18 @@ void show_promotion(const json::value& result, Report& report) {
   report.add_table(rows_of(promotion.ends), columns);
   add_cut_offsets(promotion.cut_offsets, report);
   add_transactions(result.at("transactions"), report);
+  for (const std::string& warning : promotion.warnings) report.add_sentence("Warning: " + warning);
+}
+
+void show_drill(const json::value& result, Report& report) {
+  report.add_sentence(
+      message_of<LinkStatus>(result).is_drill
+          ? "The drill runs: applications can use this cluster. Nothing is copied until `muir link drill --end`."
+          : "No drill runs, and the copies have only the records of the source.");
+}
+
+void show_reopening(const json::value& result, Report& report) {
+  report.add_sentence(fmt::format("Topics that accept writes again: {}.", cell_text(result.at("topics"))));
 }
 
 void show_reversal(const json::value& result, Report& report) {

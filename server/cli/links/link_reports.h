@@ -22,6 +22,8 @@ void show_status(const boost::json::value& result, Report& report);  // One link
 void show_phase(const boost::json::value& result, Report& report);
 void show_switch(const boost::json::value& result, Report& report);
 void show_promotion(const boost::json::value& result, Report& report);
+void show_drill(const boost::json::value& result, Report& report);
+void show_reopening(const boost::json::value& result, Report& report);
 void show_reversal(const boost::json::value& result, Report& report);  // It also has "is_dry_run".
 void show_deletion(const boost::json::value& result, Report& report);  // {"name"}
 

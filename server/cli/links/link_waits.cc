@@ -51,6 +51,8 @@ class StageProgress {
 };
 
 std::string stage_of(const LinkStatus& status) {
+  if (status.is_drill)
+    return status.phase == LinkPhase::reversing ? "Discarding the writes of the drill." : "Beginning the drill.";
   if (status.phase == LinkPhase::watching) return "Looking for writers that avoid the proxies.";
   const char* const stage = status.phase == LinkPhase::holding ? "Holding writes" : "Committed; promoting the copies";
   return fmt::format("{}{}{}.", stage, status.step.empty() ? "" : ", step ", status.step);
@@ -70,10 +72,10 @@ bool has_small_lag(const LinkStatus& status) {
   return is_copying_in(status.phase) && status.is_measured && status.problems.empty() && is_close;
 }
 
-// The pause of writes ends when the last proxy has turned to the destination.
+// The pause of writes ends when the last proxy has turned to the destination.  The driver closes the source meanwhile.
 LinkStatus wait_for_proxies(operations::LinkClient& client, LinkStatus status) {
   const RetryTimer timer(kProxyConfirmationMax);
-  while (!std::ranges::all_of(status.proxies, &ProxyStatus::is_current) && timer.back_off()) {
+  while ((!status.step.empty() || !std::ranges::all_of(status.proxies, &ProxyStatus::is_current)) && timer.back_off()) {
     PolledStatus next = client.status(status.name);
     if (next && next->version >= status.version) status = std::move(*next);
   }
@@ -86,6 +88,8 @@ PolledStatus wait_for_small_lag(operations::LinkClient& client, const std::strin
   if (const auto known = client.tolerate_broker_failures(); !known) return known.error();
   for (StageProgress progress(client.cluster());; std::this_thread::sleep_for(kStatusInterval)) {
     PolledStatus status = client.status(link);
+    if (status && status->is_drill && status->phase == LinkPhase::promoted)
+      return operations::refused(wire::ErrorCode::INVALID_REQUEST, "", "The link copies nothing during its drill.");
     if (!status || is_promoted_in(status->phase) || has_small_lag(*status)) return status;
     if (status->phase == LinkPhase::paused)
       return operations::refused(wire::ErrorCode::INVALID_REQUEST, "", "The link is paused. Run `muir link resume`.");
@@ -99,7 +103,7 @@ PolledStatus follow_promotion(operations::LinkClient& client, const LinkCall& st
   PolledStatus status = client.call_for<LinkStatus>(start);
   StageProgress progress(client.cluster());
   std::string notice;
-  while (status && is_switch_in_progress(*status)) {
+  while (status && (is_switch_in_progress(*status) || (status->is_drill && status->phase == LinkPhase::reversing))) {
     if (wants_cancellation != 0) {
       wants_cancellation = 0;
       const auto cancelled = client.call({start.link, "cancel", {}});

@@ -93,6 +93,7 @@ void LinkSourceOptions::add_tenants_to(const Command& command) {
   const Command scope = command.add_group("Tenant", 0, 1);
   scope.add("--tenant", tenant, "Copy the whole source into this tenant, which exists").not_empty();
   scope.add("--move-tenant", moved_tenant, "Move this tenant here from another Muir cluster").not_empty();
+  scope.add_flag("--all-tenants", has_all_tenants, "Copy another Muir cluster with all its tenants, also later ones");
 }
 
 operations::OperationResult<ConfigMap> LinkSourceOptions::settings() const {
@@ -105,6 +106,7 @@ operations::OperationResult<ConfigMap> LinkSourceOptions::settings() const {
   if (!source.empty()) all["source.bootstrap.servers"] = source;
   if (!tenant.empty()) all["tenant"] = tenant;
   if (!moved_tenant.empty()) all["tenant"] = all["source.tenant"] = moved_tenant;
+  if (has_all_tenants) all["tenants.enable"] = "true";
   const auto assigned = parse_assignments(assignments);
   if (!assigned) return assigned.error();
   for (const auto& [key, value] : *assigned) all[key] = value;

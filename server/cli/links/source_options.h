@@ -15,6 +15,7 @@ struct LinkSourceOptions {
   std::string source_config;
   std::string tenant;
   std::string moved_tenant;
+  bool has_all_tenants = false;
   std::vector<std::string> assignments;
 
   void add_to(const Command& command);

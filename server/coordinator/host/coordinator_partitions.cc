@@ -97,7 +97,7 @@ Task<void> CoordinatorPartitions::follow(MetadataImagePtr image, const MetadataC
 Task<void> CoordinatorPartitions::follow_links(const MetadataImage& image) {
   Prefixes linked;
   for (const LinkRecord& link : all_links(image))
-    if (has_copies_in(link.phase)) linked.push_back(link.prefix);
+    if (is_unfinished(link)) linked.push_back(link.prefix);
   if (linked == linked_.front()) co_return;
   for (std::size_t shard = 0; shard < linked_.size() && !is_stopped_; ++shard) {
     const auto there = [this, shard, &linked] { return replace_prefixes(linked_[shard], linked); };

@@ -93,8 +93,9 @@ wire::ErrorCode GroupCoordinator::heartbeat_error(wire::ErrorCode error, std::st
   if (error != wire::ErrorCode::GROUP_ID_NOT_FOUND || member_epoch <= 0) return error;
   if (rejoin_until_.load() < Shard::current()->clock().now()) return error;
   const MetadataImagePtr image = newest_image();
-  const bool has_had_link =
-      is_of_tenant ? producer_id_salt(*image, tenant_prefix_in(group_id)) != 0 : producer_id_floor(*image) > 0;
+  const bool has_had_link = is_of_tenant && !has_had_link_of_tenants_
+                                ? producer_id_salt(*image, tenant_prefix_in(group_id)) != 0
+                                : producer_id_floor(*image) > 0;
   return has_had_link ? wire::ErrorCode::UNKNOWN_MEMBER_ID : error;
 }
 
@@ -111,6 +112,7 @@ Task<void> GroupCoordinator::apply(MetadataImagePtr image, const MetadataChanges
     constexpr std::chrono::hours kRejoinTime{1};
     const Instant end = std::min<Instant>(rejoin_until_.load(), Shard::current()->clock().now() + kRejoinTime);
     rejoin_until_ = std::ranges::any_of(all_links(*image), is_defined) ? Instant::max() : end;
+    if (std::ranges::any_of(all_links(*image), carries_tenants)) has_had_link_of_tenants_ = true;
   }
   if (!changes.deleted_topics.empty()) {
     const auto note = [&changes](StateMachinePartition& partition) { return note_deleted_topics(partition, changes); };

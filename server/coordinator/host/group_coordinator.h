@@ -61,6 +61,7 @@ class GroupCoordinator final : public CoordinatorHost<GroupMachine> {
   MetadataImagePtr image_ = std::make_shared<const MetadataImage>();  // Of the last call of apply().
   std::atomic<std::int64_t> image_offset_{kNoOffset.value};           // Its last_offset.
   std::atomic<Instant> rejoin_until_{Instant::min()};                 // See heartbeat_error().
+  std::atomic<bool> has_had_link_of_tenants_{false};
 };
 
 }  // namespace muir::server

@@ -374,8 +374,20 @@ Task<ErrorCode> StateMachinePartition::await_commit() {
 Task<ErrorCode> StateMachinePartition::confirm_leadership(std::chrono::milliseconds age_max, MetadataLease* lease) {
   constexpr std::chrono::milliseconds kFollowersOnlyTime{50};  // A renewal of the lease costs a metadata record.
   const Instant began = shard_.clock().now(), since = began - age_max;
-  const auto is_confirmed = [this, lease, since] {
-    return partition_->state().has_isr_fetched_since(since) || (lease != nullptr && lease->covers(since));
+  // After a pause of this process, the first fetch of a follower may have waited in the socket.  The second one counts.
+  bool is_in_doubt = lease != nullptr && confirmed_at_ < since;
+  Instant fetched_since = is_in_doubt ? began : since;
+  const auto is_confirmed = [&] {
+    if (lease != nullptr && lease->covers(since)) return true;
+    const storage::PartitionState& state = partition_->state();
+    if (is_in_doubt && state.has_isr_fetched_since(fetched_since)) {
+      is_in_doubt = false;
+      fetched_since = shard_.clock().now() + Instant::duration{1};
+      partition_->wake_idle_readers();
+    }
+    if (!state.has_isr_fetched_since(fetched_since)) return false;
+    if (lease != nullptr) confirmed_at_ = std::max(confirmed_at_, began);
+    return true;
   };
   if (!is_confirmed()) partition_->wake_idle_readers();
   while (is_active() && partition_->state().is_leader()) {

@@ -141,7 +141,8 @@ class StateMachinePartition final : public std::enable_shared_from_this<StateMac
   std::unique_ptr<StateMachine> committed_;  // The second machine of read().  Null while the log commits.
   Offset committed_end_{0};                  // It has replayed the log up to here.
   bool is_loading_committed_ = false;
-  std::size_t unreadable_ = 0;  // Records that the machine could not read.
+  Instant confirmed_at_ = Instant::min();  // When the followers last confirmed this leader for a link.
+  std::size_t unreadable_ = 0;             // Records that the machine could not read.
   storage::AppendQueue turns_;
   TaskGroup timers_running_;
   std::size_t executing_ = 0;

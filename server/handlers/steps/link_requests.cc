@@ -55,6 +55,10 @@ Task<LinkResponse> serve_link_as_broker(RequestContext& ctx, const LinkRequest& 
     log_info("Received a command for a link", field("link", wanted->link), field("command", wanted->verb),
              field("user", ctx.session().principal.name), field("host", ctx.session().client_host));
   }
+  if (boost::json::object* const poll = wanted->verb == "poll" ? wanted->body.if_object() : nullptr) {
+    if ((*poll)["user"].is_null()) (*poll)["user"] = ctx.session().principal.name;
+    if ((*poll)["host"].is_null()) (*poll)["host"] = ctx.session().client_host;
+  }
   Links& links = *ctx.services().get<BrokerServices>().links;
   const auto serve = [&] { return links.serve(std::move(*wanted)); };
   const LinkReply reply = co_await call(*ctx.services().shards.front(), serve);

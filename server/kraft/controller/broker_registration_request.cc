@@ -99,12 +99,16 @@ ApiError problem_with_features(const DecideContext& context, const RegistrationR
 
 // A broker without links would let clients write into copies.
 ApiError problem_with_links(const DecideContext& context, const RegistrationRequest& request) {
-  if (std::ranges::any_of(request.features, [](const auto& one) { return one.name == kLinksFeature; })) return {};
-  const auto link = unfinished_link_into(context.image(), "");
-  if (!link) return {};
-  return {
-      ErrorCode::UNSUPPORTED_VERSION,
-      fmt::format("The broker does not support links. It can join when the link {} is promoted or deleted.", *link)};
+  std::int16_t level = 0;
+  for (const auto& feature : request.features)
+    if (feature.name == kLinksFeature) level = feature.max_supported_version;
+  for (const LinkRecord& link : all_links(context.image())) {
+    if (!is_unfinished(link) || links_level_of(link) <= level) continue;
+    return {ErrorCode::UNSUPPORTED_VERSION,
+            fmt::format("The broker does not support links like {}. It can join when that is promoted or deleted.",
+                        link.name)};
+  }
+  return {};
 }
 
 ApiError problem_with_registration(const DecideContext& context, const RegistrationRequest& request) {

@@ -59,13 +59,16 @@ class LinkDecider {
   LinkResult<std::vector<OwnedBytes>> decide(const LinkRecord& link, const LinkChange& change) {
     if (link.version > 0) write_link_configs(image(), link_resource(link.name), to_configs(link), pending_);
     write_mirrored(link, change);
+    write_marks(link, change);
     LinkResult<> done = raise_producer_ids(link, change);
     for (const Uuid& id : change.deleted_copies)
       if (done && is_copy_of(link, id)) done = remove(id);
     for (const CopyChange& copy : change.copies)
       if (done) done = match(link, copy);
     for (const Uuid& id : change.released_copies)
-      if (done && is_copy_of(link, id)) done = release(id);
+      if (done && is_copy_of(link, id)) done = release(link, id);
+    for (const Uuid& id : change.returned_copies)
+      if (done && is_marked(image(), id, TopicMark::drill) && !is_copy_of(link, id)) done = take_back(id);
     for (const EpochRaise& wanted : change.epochs)
       if (done) done = raise(wanted);
     if (!done) return done.error();
@@ -121,6 +124,10 @@ class LinkDecider {
       configs[std::string(kProducerIdFloorKey)] = std::to_string(change.producer_id_floor);
     if (change.producer_id_salt != 0)
       configs.emplace(producer_id_salt_key(link.prefix), std::to_string(change.producer_id_salt));
+    for (const auto& [prefix, salt] : change.salts) {
+      if (salt <= 0 || salt > LinkChange::kProducerIdMax) return LinkError{"A salt is out of range.", true};
+      configs.emplace(producer_id_salt_key(prefix), std::to_string(salt));
+    }
     write_link_configs(image(), producer_ids_resource(), configs, pending_);
     if (change.producer_id_floor > std::max<std::int64_t>(image().next_producer_id, 0)) {
       wire::ProducerIdsRecord record;
@@ -137,7 +144,27 @@ class LinkDecider {
     return apply_pending();
   }
 
-  LinkResult<> release(const Uuid& id) {
+  void write_marks(const LinkRecord& link, const LinkChange& change) {
+    for (const Uuid& id : change.closed_topics) {
+      const TopicImage* const topic = image().topics.find(id);
+      if (topic != nullptr && find_system_topic(topic->name.name) == nullptr && !find_copy(image(), id))
+        write_link_configs(image(), mark_resource(id, TopicMark::closed), {{"link", link.name}}, pending_);
+    }
+    for (const Uuid& id : change.truncated_copies)
+      write_link_configs(image(), mark_resource(id, TopicMark::drill), {}, pending_);
+    for (const Uuid& id : change.reopened_topics)
+      write_link_configs(image(), mark_resource(id, TopicMark::closed), {}, pending_);
+  }
+
+  LinkResult<> take_back(const Uuid& id) {
+    const ConfigResource mark = mark_resource(id, TopicMark::drill);
+    write_link_configs(image(), copy_resource(id), image().configs.of(mark), pending_);
+    return advance_epochs(id, 1);
+  }
+
+  LinkResult<> release(const LinkRecord& link, const Uuid& id) {
+    if (is_in_drill(link))
+      write_link_configs(image(), mark_resource(id, TopicMark::drill), image().configs.of(copy_resource(id)), pending_);
     write_link_configs(image(), copy_resource(id), {}, pending_);
     return advance_epochs(id, LinkChange::kReleaseEpochs);
   }
@@ -149,6 +176,7 @@ class LinkDecider {
     const Uuid id = topic_of(copy)->id;
     const TopicCopy mark{id, link.name, copy.source_topic, copy.source_id};
     write_link_configs(image(), copy_resource(id), to_configs(mark), pending_);
+    write_link_configs(image(), mark_resource(id, TopicMark::closed), {}, pending_);
     std::int32_t index = 0;
     for (const std::int32_t epoch : copy.leader_epochs) write_epoch(id, PartitionId{index++}, epoch);
     return apply_pending();
@@ -253,7 +281,7 @@ LinkReply decide_link_records(const DecideContext& context, const wire::Incremen
   const auto change = from_link_json<LinkChange>(call->body);
   if (!change) return change.error();
   const LinkRecord before = find_link(context.image(), call->link);
-  LinkChangeOutcome outcome{false, context.image().last_offset.value + 1};
+  LinkChangeOutcome outcome{false, context.image().last_offset.value + 1, kLinksLevelMax};
   outcome.is_made = change->if_version.value_or(before.version) == before.version &&
                     change->if_phase_version.value_or(before.phase_version) == before.phase_version;
   if (!outcome.is_made) return to_link_json(outcome);

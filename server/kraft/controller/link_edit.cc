@@ -38,21 +38,27 @@ LinkError lacks_links(std::string_view role, NodeId node) {
 }
 
 // Static voters are all controllers that can become active.  Others may be registered although they have left.
-LinkResult<> check_link_support(const DecideContext& context) {
+LinkResult<> check_link_support(const DecideContext& context, std::int16_t level) {
+  const auto lacks_level = [level](const auto& features) {
+    const auto found = features.find(kLinksFeature);
+    return found == features.end() || found->second.max < level;
+  };
   const ClusterImage& cluster = context.image().cluster;
   for (const auto& [id, broker] : cluster.brokers())
-    if (!broker->features.contains(kLinksFeature)) return lacks_links("broker", id);
+    if (lacks_level(broker->features)) return lacks_links("broker", id);
   const auto& voters = context.settings.quorum_nodes;
   for (const auto& [id, controller] : cluster.controllers()) {
     const bool may_lead = context.request.kraft_version > 0 || contains(voters, id);
-    if (may_lead && id != context.settings.node_id && !controller->features.contains(kLinksFeature))
+    if (may_lead && id != context.settings.node_id && lacks_level(controller->features))
       return lacks_links("controller", id);
   }
   return {};
 }
 
 LinkResult<> check_room_for_link(const DecideContext& context, const LinkRecord& before, const LinkRecord& after) {
-  const bool begins = has_copies_in(after.phase) && !has_copies_in(before.phase);
+  const bool begins = has_copies_in(after.phase) && !is_unfinished(before);
+  if (!begins && links_level_of(after) > links_level_of(before))
+    return check_link_support(context, links_level_of(after));
   if (!begins && before.version > 0) return {};
   const std::vector<LinkRecord> links = all_links(context.image());
   if (before.version == 0 && links.size() >= kLinkRecordsMax)
@@ -61,7 +67,7 @@ LinkResult<> check_room_for_link(const DecideContext& context, const LinkRecord&
   const auto unfinished = static_cast<std::size_t>(std::ranges::count_if(links, has_copies_in, &LinkRecord::phase));
   if (unfinished >= kUnfinishedLinksMax)
     return LinkError{fmt::format("The cluster has {} links that copy, which is the limit.", unfinished), true};
-  return check_link_support(context);
+  return check_link_support(context, links_level_of(after));
 }
 
 }  // namespace

@@ -12,6 +12,8 @@ ApiError problem_with_linked_topic(const MetadataImage& image, const TopicImage&
     return {wire::ErrorCode::POLICY_VIOLATION,
             "The topic is a copy that a link keeps equal to its source. Change it there, or after the switch."};
   }
+  if (is_marked(image, topic.id, TopicMark::drill))
+    return {wire::ErrorCode::POLICY_VIOLATION, "The topic is in a drill, and becomes a copy of its source again."};
   if (!is_link_topic(topic.name.name)) return {};
   const LinkRecord link = find_link(image, topic.name.name.substr(kLinkTopicPrefix.size()));
   if (!has_copies_in(link.phase) && link.phase != LinkPhase::promoted) return {};
@@ -52,6 +54,8 @@ void write_topic_removal(const MetadataImage& image, const Uuid& topic_id, Recor
   record.topic_id = topic_id;
   records.add(record);
   write_link_configs(image, copy_resource(topic_id), {}, records);
+  for (const TopicMark mark : {TopicMark::drill, TopicMark::closed})
+    write_link_configs(image, mark_resource(topic_id, mark), {}, records);
 }
 
 }  // namespace muir::server

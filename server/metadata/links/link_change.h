@@ -61,18 +61,25 @@ struct LinkChange {
   std::vector<EpochRaise> epochs;        // The topics need not be copies.
   std::map<std::string, bool> mirrored;  // Adds to mirrored_items(), or removes from them.
   std::int64_t producer_id_floor = 0;
-  std::int64_t producer_id_salt = 0;  // For the link's prefix, unless that has one.
+  std::int64_t producer_id_salt = 0;          // For the link's prefix, unless that has one.
+  std::map<std::string, std::int64_t> salts;  // The same for other prefixes.
+  std::vector<Uuid> returned_copies;          // The topics that a drill has released become copies again.
+  std::vector<Uuid> closed_topics;            // At the source of a switch.
+  std::vector<Uuid> reopened_topics;
+  std::vector<Uuid> truncated_copies;  // They have no records of the drill any more, and may be compacted again.
 };
 BOOST_DESCRIBE_STRUCT(LinkChange, (),
                       (link, if_version, if_phase_version, phase, generation, settings, source_cluster_id, prefix,
                        source_prefix, proxies, notes, copies, deleted_copies, released_copies, epochs,
-                       producer_id_floor, producer_id_salt, mirrored))
+                       producer_id_floor, producer_id_salt, mirrored, salts, returned_copies, closed_topics,
+                       reopened_topics, truncated_copies))
 
 struct LinkChangeOutcome {
   bool is_made = false;           // False if a condition has failed.
   std::int64_t metadata_end = 0;  // The metadata log has the resulting state at this offset.
+  std::int16_t level = 1;  // The controller ignores the parts of a change that need a higher level of muir.links.
 };
-BOOST_DESCRIBE_STRUCT(LinkChangeOutcome, (), (is_made, metadata_end))
+BOOST_DESCRIBE_STRUCT(LinkChangeOutcome, (), (is_made, metadata_end, level))
 
 // Returns a change that is made only while the link stays in its present phase.
 inline LinkChange change_in_phase(const LinkRecord& link) {

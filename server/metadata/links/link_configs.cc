@@ -4,13 +4,16 @@
 
 #include <fmt/format.h>
 
+#include "server/config/config_text.h"
 #include "server/metadata/metadata_image.h"
 #include "wire/base/java_integer.h"
+#include "wire/base/text.h"
 
 namespace muir::server {
 namespace {
 
 constexpr std::string_view kLinkMark = "@link:", kCopyMark = "@copy:";
+constexpr std::string_view kDrillMark = "@drill:", kClosedMark = "@closed:";
 
 // A string of a record has at most 32,767 bytes.  Kafka writes three for each byte that is not UTF-8.
 constexpr std::size_t kPieceBytes = 10'000;
@@ -40,6 +43,12 @@ std::string text_at(const ConfigMap& configs, std::string_view key) {
 
 std::int64_t number_at(const ConfigMap& configs, std::string_view key) {
   return parse_java_integer<std::int64_t>(text_at(configs, key)).value_or(0);
+}
+
+std::string_view mark_text(TopicMark mark) { return mark == TopicMark::drill ? kDrillMark : kClosedMark; }
+
+bool is_enabled(const LinkRecord& link, std::string_view key, bool by_default) {
+  return link.settings.contains(key) ? to_lower(trim(text_at(link.settings, key))) == "true" : by_default;
 }
 
 Uuid id_or_zero(std::string_view text) {
@@ -128,8 +137,11 @@ bool has_links(const MetadataImage& image) {
 }
 
 std::optional<std::string> unfinished_link_into(const MetadataImage& image, std::string_view prefix) {
-  for (const LinkRecord& link : all_links(image))
-    if (has_copies_in(link.phase) && link.prefix.starts_with(prefix)) return link.name;
+  for (const LinkRecord& link : all_links(image)) {
+    const bool covers =
+        link.prefix.starts_with(prefix) || mirrored_items(image, link.name).contains(tenant_item(prefix));
+    if (is_unfinished(link) && covers) return link.name;
+  }
   return std::nullopt;
 }
 
@@ -154,8 +166,10 @@ bool concerns_links(const MetadataChanges& changes) {
 
 std::vector<Uuid> changed_copies(const MetadataChanges& changes) {
   std::vector<Uuid> ids;
-  for (const ConfigResource& resource : changes.configs)
-    if (has_mark(resource, kCopyMark)) ids.push_back(id_or_zero(resource.name.substr(kCopyMark.size())));
+  for (const ConfigResource& resource : changes.configs) {
+    for (const std::string_view mark : {kCopyMark, kDrillMark, kClosedMark})
+      if (has_mark(resource, mark)) ids.push_back(id_or_zero(resource.name.substr(mark.size())));
+  }
   return ids;
 }
 
@@ -166,6 +180,54 @@ std::int64_t producer_id_floor(const MetadataImage& image) {
 std::int64_t producer_id_salt(const MetadataImage& image, std::string_view prefix) {
   const ConfigMap& configs = image.configs.of(producer_ids_resource());
   return configs.empty() ? 0 : number_at(configs, producer_id_salt_key(prefix));
+}
+
+std::map<std::string, std::int64_t> producer_id_salts(const MetadataImage& image) {
+  const std::string mark = producer_id_salt_key("");
+  const ConfigMap& configs = image.configs.of(producer_ids_resource());
+  std::map<std::string, std::int64_t> salts;
+  for (const auto& [key, value] : configs)
+    if (key.starts_with(mark)) salts[key.substr(mark.size())] = number_at(configs, key);
+  return salts;
+}
+
+ConfigResource mark_resource(const Uuid& topic_id, TopicMark mark) {
+  return marked_resource(mark_text(mark), topic_id.to_string());
+}
+
+bool is_marked(const MetadataImage& image, const Uuid& topic_id, TopicMark mark) {
+  return has_links(image) && !image.configs.of(mark_resource(topic_id, mark)).empty();
+}
+
+std::vector<Uuid> marked_topics(const MetadataImage& image, std::string_view link, TopicMark mark) {
+  std::vector<Uuid> ids;
+  for_each_marked(image, mark_text(mark), [&](std::string_view id, const ConfigMap& configs) {
+    if (text_at(configs, "link") == link) ids.push_back(id_or_zero(id));
+  });
+  return ids;
+}
+
+bool is_standby(const LinkRecord& link) {
+  return is_enabled(link, "standby", !is_enabled(link, "topics.delete.enable", true));
+}
+
+bool carries_tenants(const LinkRecord& link) { return is_enabled(link, "tenants.enable", false); }
+
+std::int16_t links_level_of(const LinkRecord& link) {
+  constexpr std::string_view kKeysOfLevel2[] = {"failover.undo.ms", "source.secrets.file", "standby",
+                                                "tenants.enable",   "transactional.ids",   "transactional.ids.exclude"};
+  const auto is_set = [&link](std::string_view key) { return link.settings.contains(key); };
+  return is_in_drill(link) || std::ranges::any_of(kKeysOfLevel2, is_set) ? 2 : 1;
+}
+
+LinkResult<> check_links_level(const MetadataImage& image, std::int16_t level) {
+  for (const auto& [id, broker] : image.cluster.brokers()) {
+    const auto found = broker->features.find(kLinksFeature);
+    if (level > 1 && (found == broker->features.end() || found->second.max < level))
+      return LinkError{fmt::format("The broker {} does not support this. Run this release of Muir on it.", id.value),
+                       true};
+  }
+  return {};
 }
 
 }  // namespace muir::server

@@ -11,6 +11,7 @@ namespace muir::server {
 
 ConfigResource link_resource(std::string_view link);
 ConfigResource copy_resource(const Uuid& topic_id);
+ConfigResource mark_resource(const Uuid& topic_id, TopicMark mark);
 ConfigResource producer_ids_resource();
 ConfigResource mirror_resource(std::string_view link);
 

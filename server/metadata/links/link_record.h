@@ -11,6 +11,7 @@
 
 #include "server/config/config_error.h"
 #include "server/metadata/link_resources.h"
+#include "server/metadata/links/link_error.h"
 #include "wire/base/uuid.h"
 
 // Links as the metadata of their destination has them (docs/internals/formats/links.md).
@@ -62,6 +63,24 @@ BOOST_DESCRIBE_STRUCT(LinkRecord, (),
 // Returns false for a record that remains only for proxies.
 inline bool is_defined(const LinkRecord& link) { return !link.settings.empty(); }
 
+// A link has this note from the beginning of a drill until it copies again.  Its value identifies the drill.
+inline constexpr const char* kDrillNote = "drill";
+inline bool is_in_drill(const LinkRecord& link) { return link.notes.contains(kDrillNote); }
+inline bool is_unfinished(const LinkRecord& link) { return has_copies_in(link.phase) || is_in_drill(link); }
+
+// A source has this note while the link keeps a standby of it.
+inline constexpr const char* kStandbyNote = "standby";
+
+// These return the settings `standby` and `tenants.enable`.
+bool is_standby(const LinkRecord& link);
+bool carries_tenants(const LinkRecord& link);
+
+// Returns the level of the feature muir.links that all nodes need for this link.
+std::int16_t links_level_of(const LinkRecord& link);
+// Fails with a final error if a broker has a lower level.
+LinkResult<> check_links_level(const MetadataImage& image, std::int16_t level);
+inline constexpr std::int16_t kLinksLevelMax = 2;
+
 // The mark of a topic that a link writes.  Clients can only read such a topic.
 struct TopicCopy {
   Uuid topic_id;
@@ -74,10 +93,21 @@ struct TopicCopy {
 LinkRecord find_link(const MetadataImage& image, std::string_view name);
 std::vector<LinkRecord> all_links(const MetadataImage& image);
 bool has_links(const MetadataImage& image);  // In any phase.  Once true, it stays true.
-// Returns the name of a link that is not promoted, and whose prefix begins with `prefix`.
+// Returns the name of a link that is not promoted, and copies into names that begin with `prefix`.
 std::optional<std::string> unfinished_link_into(const MetadataImage& image, std::string_view prefix);
 std::optional<TopicCopy> find_copy(const MetadataImage& image, const Uuid& topic_id);
 std::vector<TopicCopy> copies_of(const MetadataImage& image, std::string_view link);
+
+// The marks of topics that are no copies.
+enum class TopicMark : std::uint8_t {
+  drill,   // A drill has released it.  It keeps all its records and settings.
+  closed,  // A switch has moved it to another cluster.  It rejects the records of clients.
+};
+bool is_marked(const MetadataImage& image, const Uuid& topic_id, TopicMark mark);
+std::vector<Uuid> marked_topics(const MetadataImage& image, std::string_view link, TopicMark mark);
+
+// Returns the key in mirrored_items() by which a link of all tenants notes that it copies this one.
+inline std::string tenant_item(std::string_view prefix) { return std::string("T").append(prefix); }
 
 // Returns whether a link or the mark of a copy may have changed.
 bool concerns_links(const MetadataChanges& changes);
@@ -89,6 +119,7 @@ std::int64_t producer_id_floor(const MetadataImage& image);
 
 // Returns the secret number that separates the producer ids of an imported tenant from those of others, or 0.
 std::int64_t producer_id_salt(const MetadataImage& image, std::string_view prefix);
+std::map<std::string, std::int64_t> producer_id_salts(const MetadataImage& image);  // By prefix.
 
 // Returns the name of the link's compacted topic, which has one partition.  Its leader drives the link.
 inline std::string link_topic_name(std::string_view link) { return std::string(kLinkTopicPrefix).append(link); }

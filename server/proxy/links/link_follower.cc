@@ -22,6 +22,18 @@ std::string printable_line(std::string text) {
   return text;
 }
 
+// See ProxyPoll::user.
+std::optional<std::string> forwarding_user(const RouteSettings& served, const RouteSettings& polled) {
+  const auto identity = [](const RouteSettings& route) {
+    return route.login ? std::tuple(route.login->mechanism, route.login->user, route.login->token_options)
+                       : std::tuple<std::string, std::string, ConfigMap>();
+  };
+  if (served.passes_credentials) return "";
+  if (served.bootstrap_servers == polled.bootstrap_servers && identity(served) == identity(polled)) return std::nullopt;
+  if (!served.login) return served.security.has_tls ? "" : "ANONYMOUS";
+  return served.login->password.empty() ? "" : served.login->user;
+}
+
 Task<void> visit_gate(ProxyServices& proxy, const std::string& listener,
                       const std::function<void(SwitchGate&)>& visit) {
   visit(proxy.of_this_shard().gates[listener]);
@@ -129,6 +141,47 @@ Task<void> LinkFollower::apply() {
   tasks_.spawn("probe cluster", probe(probing_, route_to(target, route_)));
 }
 
+// A long list of uses is sent only after a change, for a switch, and now and then for a new driver.
+Task<void> LinkFollower::describe_clients(ProxyPoll& request) {
+  constexpr std::size_t kFewUses = 200;
+  const Instant now = clock_.now();
+  std::uint64_t version = 0;
+  const GateVisit expire = [&](SwitchGate& one) {
+    if (one.state().mode == GateMode::open) one.findings.activity.expire(now);
+    version += one.findings.activity.version();
+  };
+  co_await visit_gates(expire);
+  if (sent_use_count_ <= kFewUses || version != sent_uses_version_ || now >= uses_sent_at_ + kUsesInterval ||
+      (gates_.mode == GateMode::watching && is_applied_))
+    request.uses.emplace();
+  request.knows_clients = true;
+  const GateVisit describe = [&](SwitchGate& one) {
+    one.findings.activity.describe(request, one.state().mode == GateMode::sealed, now);
+  };
+  co_await visit_gates(describe);
+  const ProxySide side = decisions_.polled();
+  request.user = forwarding_user(route_to(side, route_)->settings, route_->polled[index_of(side)]->settings);
+  if (route_to(side, route_)->settings.writes_proxy_header) request.host = "";
+  if (!request.uses) co_return;
+
+  const GateVisit name = [&request](SwitchGate& one) { one.findings.activity.name_topics(request); };
+  co_await visit_gates(name);
+  std::ranges::sort(*request.uses);
+  request.uses->erase(std::ranges::unique(*request.uses).begin(), request.uses->end());
+  sent_uses_version_ = version;
+  sent_use_count_ = request.uses->size();
+  uses_sent_at_ = now;
+}
+
+Task<void> LinkFollower::consider_primary(ProxySide failed) {
+  if (clock_.now() < heard_at_ + kStandbyPatience ||
+      !decisions_.serve_without(failed, route_->settings.link->is_required))
+    co_return;
+  log_warn("Serving from the primary, because the standby does not respond", field("link", link_),
+           field("listener", listener_), field("side", side_name(gate().side)));
+  co_await set_gates(gate());
+}
+
 Task<ProxyPoll> LinkFollower::make_poll() {
   GateFindings all;
   const GateVisit collect = [&all, now = clock_.now()](SwitchGate& one) {
@@ -155,6 +208,7 @@ Task<ProxyPoll> LinkFollower::make_poll() {
   } else {
     request.producer_ids.assign(all.producer_ids.begin(), all.producer_ids.end());
   }
+  co_await describe_clients(request);
   co_return request;
 }
 
@@ -194,6 +248,7 @@ Task<milliseconds> LinkFollower::poll() {
   if (!order) {
     decisions_.fail(order.error().is_final);
     note_failure(side, order.error().message);
+    if (!order.error().is_final) co_await consider_primary(side);
     co_return backoff_.next();
   }
   may_be_registered_[index_of(side)] = true;

@@ -24,6 +24,8 @@ class LinkFollower {
   static constexpr std::chrono::milliseconds kPauseMin{20};
   static constexpr std::chrono::milliseconds kPauseMax{250};
   static constexpr std::chrono::seconds kStopWait{2};
+  static constexpr std::chrono::seconds kStandbyPatience{5};
+  static constexpr std::chrono::seconds kUsesInterval{10};
   static constexpr std::chrono::minutes kWarningInterval{1};
 
   // The first two arguments outlive this object.  `route` has a link.
@@ -51,6 +53,8 @@ class LinkFollower {
   Task<void> run();
   Task<std::chrono::milliseconds> poll();
   Task<ProxyPoll> make_poll();
+  Task<void> describe_clients(ProxyPoll& request);
+  Task<void> consider_primary(ProxySide failed);
   Task<void> apply();
   Task<void> probe(std::shared_ptr<SideChannel> channel, RoutePtr served);
   Task<bool> drain(Instant deadline);
@@ -79,6 +83,9 @@ class LinkFollower {
   std::array<Instant, 2> next_warning_{};    // By side.
   Backoff backoff_{kPauseMin, kPauseMax};
   Instant heard_at_;
+  Instant uses_sent_at_{};
+  std::uint64_t sent_uses_version_ = 0;
+  std::size_t sent_use_count_ = 0;
   std::optional<Instant> held_since_;
   std::chrono::milliseconds last_hold_{0};
   Sleep* sleeping_ = nullptr;

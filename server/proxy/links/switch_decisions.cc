@@ -44,6 +44,7 @@ SwitchDecisions::Heard SwitchDecisions::hear_older_generation() {
 }
 
 SwitchDecisions::Heard SwitchDecisions::hear(const ProxyOrder& order) {
+  primary_ = order.has_standby ? std::optional(polled_) : std::nullopt;
   if (order_ && order_->phase == LinkPhase::reversed && order.generation <= order_->generation) {
     version_ = order.version;
     return hear_older_generation();
@@ -58,6 +59,7 @@ SwitchDecisions::Heard SwitchDecisions::hear(const ProxyOrder& order) {
                        order_->phase_version == order.phase_version && order_->phase == order.phase;
   is_registered_ = true;
   order_ = order;
+  has_followed_ |= order.phase != LinkPhase::reversed;
   version_ = order.version;
   if (is_same) return Heard::nothing_new;
   gate_ = gate_for(order, gate_);
@@ -80,6 +82,14 @@ void SwitchDecisions::lose_registration() {
   is_registered_ = false;
   gate_.mode = GateMode::stopped;
   poll(polled_);
+}
+
+bool SwitchDecisions::serve_without(ProxySide unreachable, bool is_link_required) {
+  const ProxySide other = other_side(unreachable);
+  const bool is_primary = primary_ == other || (!is_link_required && !order_ && other == ProxySide::upstream);
+  if (has_followed_ || gate_.mode != GateMode::stopped || !is_primary) return false;
+  gate_ = {other, GateMode::open};
+  return true;
 }
 
 }  // namespace muir::server

@@ -8,7 +8,7 @@
 
 namespace muir::server {
 
-// Decides which cluster a proxy polls, and what it forwards.  It does no I/O, and no passing of time opens the gate.
+// Decides which cluster a proxy polls, and what it forwards.  It does no I/O.
 // Owner: a LinkFollower.
 class SwitchDecisions {
  public:
@@ -40,6 +40,10 @@ class SwitchDecisions {
   void fail(bool is_final);
   void lose_registration();
 
+  // Called when `unreachable` has failed for some seconds.  A proxy that has not served yet then uses the other side,
+  // if that has said that the link keeps its standby.  Returns whether the gate has opened.
+  bool serve_without(ProxySide unreachable, bool is_link_required);
+
  private:
   void poll(ProxySide side);
   Heard hear_older_generation();
@@ -49,6 +53,8 @@ class SwitchDecisions {
   ProxySide polled_ = ProxySide::destination;
   std::int64_t version_ = -1;
   bool is_registered_ = false;
+  bool has_followed_ = false;  // It has had an order other than `reversed`.
+  std::optional<ProxySide> primary_;
   int failures_until_retry_ = 0;
 };
 

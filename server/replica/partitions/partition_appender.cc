@@ -103,6 +103,8 @@ Result<void> PartitionAppender::admit(const QueuedAppend& queued) const {
   const storage::TransactionChecks& checks = queued.append.checks;
   if (const auto checked = core_.check(std::nullopt, true); !checked) return checked;
   if (!core_.state.accepts_writes()) return ReplicaErrc::not_leader_or_follower;
+  if (core_.log->config().is_closed && queued.append.origin == storage::AppendOrigin::client)
+    return ReplicaErrc::policy_violation;
   if (core_.log->gaps().hide_producers()) return ReplicaErrc::kafka_storage_error;
   // Another leader may have ended the transaction.
   if (checks.guard && !core_.has_led_since(checks.verified_in)) return ReplicaErrc::not_leader_or_follower;
@@ -114,6 +116,8 @@ void PartitionAppender::set_result(QueuedAppend& queued) const {
   AppendResult& result = queued.result;
   if (result.error) {
     result.rejection = std::move(queued.append.rejection);
+    if (result.error == ReplicaErrc::policy_violation && core_.log->config().is_closed)
+      result.rejection.client_message = "A link has moved this topic to another cluster. Write to that one.";
     limit_record_errors(result.rejection, queued.append.records.size());
     result.info.log_start_offset = is_expected_append_error(result.error) ? kNoOffset : core_.state.log_start_offset();
     return;

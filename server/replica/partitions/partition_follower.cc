@@ -76,7 +76,11 @@ Task<std::optional<Offset>> PartitionFollower::find_unreliable_part(ByteView rec
                                                                     Offset leader_high_watermark) {
   const auto log = core_.log;
   if (!has_all_deletions_) has_all_deletions_ = log->size_bytes() == 0 || is_in_isr(core_);
-  if (!has_all_deletions_ && may_miss_deletions(*log, records, core_.host.shard.clock().wall_ms())) {
+  // Beyond its high watermark, the leader of a copy has only the gaps of its source.  It may be adding this replica to
+  // the ISR.
+  const bool is_current_copy = core_.state.is_copy() && leader_high_watermark <= log->log_end_offset();
+  if (!has_all_deletions_ && !is_current_copy &&
+      may_miss_deletions(*log, records, core_.host.shard.clock().wall_ms())) {
     log_warn("Copying a compacted log again, because it may lack expired tombstones",
              field("partition", core_.id.to_string()));
     co_return log->compactor().cleanable().segments.front().base_offset;

@@ -70,7 +70,8 @@ Task<Result<Offset>> PartitionUpkeep::delete_records(Offset offset, Instant dead
   const auto self = core_.partition.shared_from_this();
   const auto checked = core_.check(std::nullopt, true);
   if (!checked) co_return checked.error();
-  if (!core_.state.accepts_writes() || (!core_.log->config().cleanup_delete && core_.log->config().cleanup_compact))
+  const storage::LogConfig& config = core_.log->config();
+  if (!core_.state.accepts_writes() || config.is_protected || (!config.cleanup_delete && config.cleanup_compact))
     co_return ReplicaErrc::policy_violation;
 
   const Offset wanted = offset == kHighWatermark ? core_.state.high_watermark() : offset;

@@ -51,7 +51,14 @@ storage::LogConfig log_config_in(const MetadataImage& image, const TopicImage* t
                                  const BrokerConfig& broker) {
   storage::LogConfig log = log_config_of(config, broker);
   log.is_copy = topic != nullptr && find_copy(image, topic->id).has_value();
-  if (log.is_copy) log.retention_bytes = log.retention_ms = -1;
+  log.is_closed = topic != nullptr && is_marked(image, topic->id, TopicMark::closed);
+  const bool is_in_drill = topic != nullptr && is_marked(image, topic->id, TopicMark::drill);
+  if (log.is_copy || is_in_drill) log.retention_bytes = log.retention_ms = -1;
+  if (is_in_drill) {  // A truncation has to restore the copy.
+    log.is_protected = true;
+    log.uploads_segments = false;
+    log.min_compaction_lag_ms = INT64_MAX / 2;
+  }
   // A full disk drains only if uploads can still be recorded.  A new segment would need space too.
   const SystemTopic* const system = topic == nullptr ? nullptr : find_guarded_topic(topic->name.name);
   log.reserves_space = system != nullptr && system->owner == SystemTopic::Owner::tiering;

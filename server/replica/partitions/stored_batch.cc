@@ -5,8 +5,8 @@
 
 namespace muir::server {
 
-Task<Result<OwnedBytes>> read_stored_batch(std::shared_ptr<storage::Log> log, Offset offset) {
-  const auto slice = co_await log->reader().read(offset, 1, true, log->log_end_offset());
+Task<Result<OwnedBytes>> read_stored_batch(std::shared_ptr<storage::Log> log, Offset offset, std::uint64_t bytes_max) {
+  const auto slice = co_await log->reader().read(offset, bytes_max, true, log->log_end_offset());
   if (!slice) co_return slice.error();
   const auto plain = co_await log->reader().decrypt(*slice, true);
   if (!plain) co_return plain.error();

@@ -148,8 +148,8 @@ void Invariants::check_leader(const Incarnation& incarnation, const server::Part
       leaderships_.try_emplace({key_of(partition), state.leader_epoch()}, Leadership{&incarnation}).first->second;
   if (leadership.leader != &incarnation)
     violation("two leaders", fmt::format("{}, and {}", describe(partition), leadership.leader->process->name()));
-  // A link begins such a copy again if it may have missed tombstones.
-  if (state.is_copy() && partition.log().config().cleanup_compact) return;
+  const auto restarted = cluster_.first_binding_epochs.find(key_of(partition));
+  if (restarted != cluster_.first_binding_epochs.end() && state.leader_epoch() < restarted->second) return;
   // A new leader of the source can have records that the last one had deleted.  A copy without records goes back to
   // them.
   const bool is_empty_copy = state.is_copy() && partition.log().log_start_offset() == partition.log().log_end_offset();
@@ -157,13 +157,11 @@ void Invariants::check_leader(const Incarnation& incarnation, const server::Part
   if (was_empty_copy && is_empty_copy && high_watermark < leadership.high_watermark) {
     leadership.high_watermark = high_watermark;
     committed_.erase(key_of(partition));
-    restarted_copies_[key_of(partition)] = state.leader_epoch();
+    cluster_.first_binding_epochs[key_of(partition)] = state.leader_epoch();
   }
   if (high_watermark < std::exchange(leadership.high_watermark, high_watermark))
     violation("high watermark moved back", fmt::format("{}, to {}", describe(partition), high_watermark.value));
   if (partition.id().topic.name == kUncleanTopic) return;
-  const auto restarted = restarted_copies_.find(key_of(partition));
-  if (restarted != restarted_copies_.end() && state.leader_epoch() < restarted->second) return;
   CommittedEnd& committed = committed_[key_of(partition)];
   committed.was_compacted = committed.was_compacted || partition.log().config().cleanup_compact;
   committed.log_start = std::max(committed.log_start, partition.log().log_start_offset());

@@ -41,7 +41,6 @@ class Invariants {
   std::map<Offset, server::MetadataImagePtr> recent_images_;
   std::map<std::pair<TopicPartition, Epoch>, Leadership> leaderships_;
   CommittedEnds& committed_ = cluster_.committed;
-  std::map<CommittedEnds::key_type, Epoch> restarted_copies_;  // Earlier leaders still have the deleted records.
   Offset voters_offset_ = kNoOffset;  // Where the newest leader's log has the cluster's voters.
 };
 

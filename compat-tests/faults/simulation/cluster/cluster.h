@@ -59,7 +59,9 @@ class Cluster {
   bool are_voters_committed = false;
   NodeId active_controller = kNoNode;
   CommittedEnds committed;
-  WaitQueue leader_changes;  // Woken for each new image and each new active controller.
+  std::map<TopicPartition, Epoch> first_binding_epochs;  // A link may discard what earlier leaders have committed.
+  bool has_lost_data = false;                            // No invariant applies any more.
+  WaitQueue leader_changes;                              // Woken for each new image and each new active controller.
 
   // The state of faults.
   int partial_failures = 0;  // Faults that leave a node half working, so that no bound is promised.

@@ -8,6 +8,7 @@
 namespace muir::simulation {
 
 inline constexpr const char* kLinkName = "move";
+inline constexpr const char* kRestingGroup = "resting";  // It commits once, before the faults.
 
 // Returns true for the seeds from 2,000,000 to 2,999,999, and for a fifth of the higher ones that are not tiered.
 bool is_linked(std::uint64_t seed);

@@ -2,7 +2,9 @@
 #include <fmt/format.h>
 
 #include "compat-tests/faults/simulation/faults/fault.h"
+#include "server/metadata/internal_topics.h"
 #include "server/metadata/links/link_record.h"
+#include "wire/codec/java_string.h"
 
 namespace muir::simulation {
 namespace {
@@ -40,6 +42,18 @@ void pause_in_switch(Fault& fault) {
   aim_at_switch(fault);
   Node& node = pick_link_node(fault);
   fault.harm(node);
+  fault.pause(node.process());
+}
+
+// The switch goes on when the node is fenced.
+void pause_coordinator(Fault& fault) {
+  const auto* const topic = fault.cluster.image->topics.find(server::kOffsetsTopic.view());
+  const PartitionId index{
+      wire::coordinator_partition(kRestingGroup, static_cast<std::int32_t>(topic->partitions.size()))};
+  if (!topic->partition(index)->has_leader()) return;
+  Node& node = fault.cluster.node(topic->partition(index)->leader);
+  fault.harm(node);
+  fault.is_long = true;
   fault.pause(node.process());
 }
 
@@ -89,9 +103,13 @@ void cut_clusters(Fault& fault) {
 }  // namespace
 
 std::vector<FaultKind> link_faults() {
-  return {{"kill in a switch", kill_in_switch}, {"pause in a switch", pause_in_switch},
-          {"pause of a proxy", pause_proxy},    {"restart of a proxy", restart_proxy},
-          {"proxy is cut off", cut_proxy},      {"cut between the clusters", cut_clusters}};
+  return {{"kill in a switch", kill_in_switch},
+          {"pause in a switch", pause_in_switch},
+          {"pause of a proxy", pause_proxy},
+          {"restart of a proxy", restart_proxy},
+          {"proxy is cut off", cut_proxy},
+          {"cut between the clusters", cut_clusters},
+          {"pause of a coordinator", pause_coordinator}};
 }
 
 }  // namespace muir::simulation

@@ -11,7 +11,9 @@ namespace muir::simulation {
 void CheckedCluster::start_checked() {
   note_in_timeline(layout.describe());
   for (const auto& [key, value] : layout.common) note(fmt::format("{}={}", key, value));
-  start(random_, [this](Node& one, Incarnation& incarnation) { invariants_.check(one, incarnation); });
+  start(random_, [this](Node& one, Incarnation& incarnation) {
+    if (!has_lost_data) invariants_.check(one, incarnation);
+  });
   this_process().start_thread([this] {
     for (;; sleep_for(130ms)) note_recoveries();
   });

@@ -29,19 +29,13 @@ LinkOperator::LinkOperator(Cluster& source, WorkloadContext& context, Random ran
   link_.destination = destination.broker_addresses();
   link_.is_failover = random_.percent(30);
   link_.is_committed = [this] { return record().phase >= LinkPhase::promoting; };
+  link_.is_promoted = [this] { return is_promoted_in(record().phase); };
 }
 
 server::LinkRecord LinkOperator::record() const { return server::find_link(*destination.image, kLinkName); }
 
 server::LinkReply LinkOperator::call(const std::string& verb, const boost::json::value& body) {
-  KeptTexts texts;
-  Connection broker(random_.pick(link_.destination));
-  const auto request = server::make_link_request({kLinkName, verb, body}, texts);
-  const auto response = broker.call<wire::IncrementalAlterConfigsResponse>(request, 1, 4s);
-  if (!response) return server::LinkError{"No response."};
-  auto reply = server::read_link_response(*response);
-  note(fmt::format("link {}: {}", verb, reply ? boost::json::serialize(*reply) : reply.error().message));
-  return reply;
+  return call_link(random_.pick(link_.destination), {kLinkName, verb, body});
 }
 
 void LinkOperator::start() {
@@ -145,6 +139,17 @@ void LinkOperator::finish() {
   if (random_.percent(50) && !wait_until(is_deleted, now() + kLinkCommandMax, 500ms))
     violation("link is not deleted", kLinkName);
   destination.finish();
+}
+
+server::LinkReply call_link(const server::NodeAddress& address, const server::LinkCall& call) {
+  KeptTexts texts;
+  Connection broker(address);
+  const auto request = server::make_link_request(call, texts);
+  const auto response = broker.call<wire::IncrementalAlterConfigsResponse>(request, 1, 4s);
+  if (!response) return server::LinkError{"No response."};
+  auto reply = server::read_link_response(*response);
+  note(fmt::format("link {}: {}", call.verb, reply ? boost::json::serialize(*reply) : reply.error().message));
+  return reply;
 }
 
 }  // namespace muir::simulation

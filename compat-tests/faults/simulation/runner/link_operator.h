@@ -39,4 +39,7 @@ class LinkOperator {
   bool have_faults_ended_ = false;
 };
 
+// Sends a call once.
+server::LinkReply call_link(const server::NodeAddress& address, const server::LinkCall& call);
+
 }  // namespace muir::simulation

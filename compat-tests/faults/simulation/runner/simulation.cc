@@ -10,6 +10,7 @@
 #include "compat-tests/faults/simulation/faults/schedule.h"
 #include "compat-tests/faults/simulation/faults/unclean_elections.h"
 #include "compat-tests/faults/simulation/runner/link_operator.h"
+#include "compat-tests/faults/simulation/runner/standby_operator.h"
 #include "compat-tests/faults/simulation/system/heap.h"
 #include "compat-tests/faults/simulation/system/journal.h"
 #include "compat-tests/faults/simulation/system/socket.h"
@@ -57,6 +58,8 @@ bool has_link(const Scenario& scenario) {
   return !has_free_faults(scenario) && is_linked(scenario.seed % kFirstDenseSeed);
 }
 
+bool has_standby(const Scenario& scenario) { return has_link(scenario) && scenario.seed % 1'000'000 >= 500'000; }
+
 Schedule with_chosen_faults(Schedule schedule, const Scenario& scenario) {
   if (has_link(scenario)) schedule.length = kLinkedFaultsLength;
   std::erase_if(schedule.entries, [&](const auto& entry) { return entry.after >= schedule.length; });
@@ -78,7 +81,8 @@ Schedule schedule_of(const Scenario& scenario) {
 
 Schedule destination_schedule_of(const Scenario& scenario) {
   if (!has_link(scenario)) return {};
-  Schedule schedule = Schedule::draw(Random(scenario.seed).branch("destination faults"), link_faults());
+  Schedule schedule = Schedule::draw(Random(scenario.seed).branch("destination faults"),
+                                     has_standby(scenario) ? process_faults() : link_faults());
   for (Schedule::Entry& entry : schedule.entries) entry.number += kFaultsOfOneClusterMax;
   return with_chosen_faults(std::move(schedule), scenario);
 }
@@ -95,10 +99,12 @@ class Simulation {
                  cluster_.broker_addresses()} {
     if (has_free_faults(scenario)) prepare_free_faults();
     if (has_tiering(scenario)) cluster_.layout.store = std::make_shared<Disk>();
-    if (has_link(scenario)) link_.emplace(cluster_, context_, random_.branch("link"));
+    has_standby_ = has_standby(scenario);
+    if (has_link(scenario) && !has_standby_) link_.emplace(cluster_, context_, random_.branch("link"));
   }
 
   void run() {
+    if (has_standby_) return run_standby_seed(cluster_, schedule_, destination_schedule_, random_.branch("standby"));
     link_ ? choose_linked_workloads() : choose_workloads();
     for (const auto& [key, value] : context_.tiered_topic) note(fmt::format("tiered topics: {}={}", key, value));
     cluster_.start_checked();
@@ -202,6 +208,7 @@ class Simulation {
   Process* probing_ = nullptr;
   std::size_t prepared_ = 0;
   bool is_healed_ = false;
+  bool has_standby_ = false;
 };
 
 }  // namespace

@@ -6,8 +6,11 @@
 #include "compat-tests/faults/simulation/clients/response_checks.h"
 #include "compat-tests/faults/simulation/clients/stored_offsets.h"
 #include "compat-tests/faults/simulation/clients/transactional_client.h"
+#include "compat-tests/faults/simulation/cluster/link_proxy.h"
 #include "compat-tests/faults/simulation/workloads/idempotent_producer.h"
 #include "compat-tests/faults/simulation/workloads/repeated_steps.h"
+#include "wire/schema/offset_fetch_request.h"
+#include "wire/schema/offset_fetch_response.h"
 
 namespace muir::simulation {
 namespace {
@@ -56,13 +59,23 @@ class LinkClientsWorkload final : public Workload {
     }
   }
 
-  void prepare() override { producers_.front().client.create_topic(kMovedTopic, kMovedPartitions); }
+  void prepare() override {
+    ClusterClient& client = producers_.front().client;
+    client.create_topic(kMovedTopic, kMovedPartitions);
+    client.insist("commit an offset",
+                  [&] { return store_group_offset(client, kRestingGroup, {kMovedTopic}, 0) == wire::ErrorCode::NONE; });
+    await_stable_offset(destination_, kRestingGroup, {kMovedTopic});  // The destination has a coordinator for it.
+  }
 
   void run() override {
     RepeatedSteps steps(context_);
     for (Producer& producer : producers_) steps.add(producer.client, 400ms, [&] { return produce(producer); });
     for (Writer& writer : writers_) steps.add(writer.client, 800ms, [&] { return transact(writer); });
     steps.add(destination_, 600ms, [this] { return write_to_destination(); });
+    for (const server::NodeAddress& broker : link_.destination) {
+      ClusterClient& client = askers_.emplace_back(std::vector{broker}, Random(destination_.random().next()));
+      if (!link_.is_failover) steps.add(client, 200ms, [&] { return ask_for_offset(client.any_broker()); });
+    }
   }
 
   std::string verify() override {
@@ -174,6 +187,19 @@ class LinkClientsWorkload final : public Workload {
     }
   }
 
+  // A broker that was paused during the switch may still take itself for the coordinator.
+  bool ask_for_offset(Connection& broker) {
+    const bool is_imported = link_.is_promoted();
+    wire::OffsetFetchRequest request{.group_id = kRestingGroup};
+    request.topics->push_back({.name = kMovedTopic, .partition_indexes = {0}});
+    const auto response = broker.call<wire::OffsetFetchResponse>(request, 7, 1s);
+    if (!is_imported || !response || response->error_code != wire::ErrorCode::NONE) return true;
+    const auto& result = sole_result(sole_result(response->topics, "OffsetFetch").partitions, "OffsetFetch");
+    if (result.error_code == wire::ErrorCode::NONE && result.committed_offset != 0)
+      violation("no offset after a switch", broker.address().host);
+    return true;
+  }
+
   // Avoids the proxies.
   bool write_to_destination() {
     const PartitionName partition{kMovedTopic, destination_.random().between(0, kMovedPartitions - 1)};
@@ -213,6 +239,7 @@ class LinkClientsWorkload final : public Workload {
   ClusterClient destination_;
   std::deque<Producer> producers_;
   std::deque<Writer> writers_;
+  std::deque<ClusterClient> askers_;
   std::map<std::string, Transaction> transactions_;
   std::vector<std::pair<std::pair<std::int32_t, std::int64_t>, std::string>> acknowledged_;
   std::int64_t sent_ = 0;

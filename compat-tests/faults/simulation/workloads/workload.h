@@ -17,6 +17,7 @@ struct WorkloadContext {
     std::vector<server::NodeAddress> destination;
     bool is_failover = false;
     std::function<bool()> is_committed;
+    std::function<bool()> is_promoted;
     std::map<std::int32_t, std::int64_t> reported_ends;  // For each partition of kMovedTopic.  Set before verify().
   };
 

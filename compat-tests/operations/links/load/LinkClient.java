@@ -114,6 +114,8 @@ public final class LinkClient implements Runnable, ConsumerRebalanceListener {
 
     private Map<String, Object> settings(Map<String, Object> own) {
         Map<String, Object> all = new HashMap<>(Map.of("bootstrap.servers", bootstrap, "client.id", name));
+        System.getenv().getOrDefault("JAVA_CLIENT_KEYS", "").lines().map(line -> line.split("=", 2))
+            .forEach(words -> all.put(words[0], words[1]));
         all.putAll(own);
         return all;
     }

@@ -32,6 +32,7 @@ class Client(threading.Thread):
         self.role, self.arguments = role, arguments
         self.names = (f"{self.name}:{run}.{number}" for number in itertools.count())
         self.settings = {"bootstrap.servers": bootstrap, "client.id": self.name, "log_level": 5}
+        self.settings |= json.loads(os.environ.get("LIBRDKAFKA_KEYS", "{}"))
         if os.environ.get("DEBUG_CLIENT") == self.name:
             self.settings |= {"debug": "generic,broker,protocol,eos,cgrp", "log_level": 7}
         self.stopping = threading.Event()

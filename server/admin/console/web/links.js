@@ -6,7 +6,8 @@ import { action } from "./forms.js";
 
 const REFRESH_MS = 2000;
 
-const isPromoted = ({ phase }) => ["promoted", "reversed", "retired"].includes(phase);
+const isPromoted = ({ phase, is_drill }) => !is_drill && ["promoted", "reversed", "retired"].includes(phase);
+const phaseOf = (status) => (status.is_drill ? "drill" : status.phase);
 const toneOf = (status) => (status.problems.length === 0 && (status.phase === "copying" || isPromoted(status)) ? "good" : "warning");
 const known = (number) => (number < 0 ? null : number);
 const period = (milliseconds) => format.period(known(milliseconds));
@@ -21,7 +22,7 @@ const PARTITION_COLUMNS = [topicColumn, numberColumn("Partition", "partition")];
 function linkList(view) {
   const list = table([
     { title: "Link", value: (status) => status.name, format: (name) => link(name, "links", name) },
-    { title: "Phase", value: (status) => status.phase, format: (phase, status) => badge(phase, toneOf(status)) },
+    { title: "Phase", value: phaseOf, format: (phase, status) => badge(phase, toneOf(status)) },
     { title: "Source", value: (status) => status.settings["source.bootstrap.servers"], format: format.text },
     ...LAG_COLUMNS,
     { title: "Problems", value: (status) => status.problems.length, class: "number" },
@@ -55,7 +56,7 @@ function summaryOf(status) {
   const notes = [...new Set(status.problems), status.cancellation && `The last switch was cancelled: ${status.cancellation}`].filter(Boolean);
   return [
     notes.length > 0 && el("div", { class: "note" }, notes.map((text) => el("p", { class: "warning" }, text))),
-    tiles([["Phase", [status.phase, status.step && `: ${status.step}`], toneOf(status)],
+    tiles([["Phase", [phaseOf(status), status.step && `: ${status.step}`], toneOf(status)],
       ["Driver", status.driver < 0 ? "None" : `Broker ${status.driver}`], ...figures]),
   ];
 }

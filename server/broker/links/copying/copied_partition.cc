@@ -9,6 +9,7 @@
 #include "server/replica/partitions/hosted_replicas.h"
 #include "server/replica/partitions/stored_batch.h"
 #include "server/runtime/log.h"
+#include "server/runtime/pool.h"
 #include "server/tenancy/tenant/state_budget.h"
 #include "server/tenancy/tenant/tenant_cache.h"
 
@@ -21,13 +22,6 @@ constexpr Epoch kSourceEpochMax{LinkChange::kEpochMax - kCopyEpochSlack};
 // A follower stays in the ISR only if it reaches the end now and then.
 constexpr std::size_t kUnreplicatedBytesMax = 64 << 20;
 constexpr std::chrono::seconds kUnreplicatedTimeMax{2};
-
-LinkError replaced_at_source(std::string_view sign) {
-  return {fmt::format("The source has lost or replaced this partition: {}. The copy is kept. To copy it again, "
-                      "delete the topic here while the link is paused.",
-                      sign),
-          true};
-}
 
 LinkError not_written(const Error& error, Offset offset) {
   if (error == storage::Errc::unsupported_message_format)
@@ -68,14 +62,37 @@ CopiedPartition::CopiedPartition(CopyHost& host, TopicCopy mark, PartitionId ind
   if (former == nullptr) return;
   progress_ = former->progress_;
   progress_.left_session();
-  last_written_ = former->last_written_;
-  first_pass_ = former->first_pass_;
+  if (!former->missed_) same_keys_at_ = former->same_keys_at_;
+  keys_problem_ = former->keys_problem_;
   was_truncated_ = former->was_truncated_;
 }
 
-void CopiedPartition::describe(SurveyedPartition& surveyed, std::uint64_t log_bytes) const {
-  progress_.describe(surveyed, log_bytes, host_.now());
+void CopiedPartition::describe(SurveyedPartition& surveyed, const storage::Log& stored) const {
+  progress_.describe(surveyed, stored.size_bytes(), host_.now());
   surveyed.source_epoch = matched_epoch_.value;
+  surveyed.is_lost_at_source = is_lost_at_source_;
+  if (surveyed.problem.empty()) surveyed.problem = keys_problem_;
+  if (host_.link.phase != LinkPhase::holding) surveyed.data.clear();
+  // A new leader that does not reach the source knows the age of its copy only from the files.
+  if (surveyed.source_end < 0 && (!surveyed.problem.empty() || !host_.may_change_logs))
+    surveyed.lag.ms = std::max(surveyed.lag.ms, time_since_last_write(stored, host_.shard.clock().wall_ms()).count());
+}
+
+LinkError CopiedPartition::lost_at_source(std::string_view sign) {
+  is_lost_at_source_ = true;
+  return {fmt::format("The source has lost or replaced this partition: {}. The copy is kept. {}", sign, kLossRemedy),
+          true};
+}
+
+Task<bool> CopiedPartition::return_to(CopyEnd sealed, std::int64_t phase_version) {
+  const auto hosted = host_.replicas.get(key());
+  if (!hosted || is_retired_ || host_.link.phase_version != phase_version) co_return false;
+  partition_ = *hosted;
+  const Epoch latest = log().leader_epochs().latest_epoch().value_or(kNoEpoch);
+  if (log().log_end_offset().value <= sealed.end && latest.value <= sealed.leader_epoch) co_return true;
+  [[maybe_unused]] const auto truncated = co_await partition_->copier().truncate_to(Offset{sealed.end}, leader_epoch_);
+  if (partition_->copier().awaits_epoch()) request_epoch(Epoch{leader_epoch_.value + 1});
+  co_return false;
 }
 
 LinkResult<> CopiedPartition::check_role() const {
@@ -106,7 +123,6 @@ LinkResult<> CopiedPartition::bind(Epoch source_epoch) {
   matched_epoch_ = kNoEpoch;
   last_batch_.clear();
   if (auto role = check_role(); !role) return role;
-  if (!last_written_) last_written_ = host_.now() - time_since_last_write(log(), host_.shard.clock().wall_ms());
   return require_epoch_above(source_epoch_);
 }
 
@@ -119,23 +135,34 @@ Task<LinkResult<>> CopiedPartition::reconcile(Offset source_start, std::optional
     co_return LinkResult<>();
   }
   if (kNoEpoch < source_epoch_ && source_epoch_ < latest)
-    co_return replaced_at_source("its leader epoch has gone back");
+    co_return co_await stop_or_begin_again("its leader epoch has gone back");
   if (end <= source_start) co_return LinkResult<>();
   if (common_end && *common_end < end) {
-    if (latest == source_epoch_) co_return replaced_at_source("it has fewer records in the same leader epoch");
+    if (latest == source_epoch_)
+      co_return co_await stop_or_begin_again("it has fewer records in the same leader epoch");
     if (*common_end <= std::max(start, source_start) && !host_.is_adopting())
-      co_return replaced_at_source("it has none of the copied records");
+      co_return lost_at_source("it has none of the copied records");
+    if (is_standby(host_.link) && !host_.is_adopting())
+      co_return lost_at_source(fmt::format("it lacks the offsets from {} up to {}", common_end->value, end.value));
     // The cleaner may have removed values in favour of the records that go now.
     const bool may_be_cleaned =
         log().config().cleanup_compact && *common_end < log().compactor().cleanable().active_base_offset();
     const Offset target = may_be_cleaned ? std::min(start, *common_end) : *common_end;
     co_return co_await truncate(target, "the source has other records");
   }
-  // Without ids or epochs, only the records show that this is still the same log.
-  if ((common_end && !mark_.source_id.is_zero()) || log().config().cleanup_compact) co_return LinkResult<>();
+  // Without ids or epochs, only the records show that this is still the same log.  A source that returns from a backup
+  // uses its epochs a second time.
+  const bool is_same_log = common_end && !mark_.source_id.is_zero() && !is_standby(host_.link);
+  if (is_same_log || log().config().cleanup_compact) co_return LinkResult<>();
   auto last = co_await read_stored_batch(partition_->shared_log(), end + -1);
   if (last && last->size() != wire::kBatchHeaderBytes) last_batch_ = std::move(*last);
   co_return LinkResult<>();
+}
+
+// It is unknown up to where both logs agree.
+Task<LinkResult<>> CopiedPartition::stop_or_begin_again(const char* sign) {
+  if (!host_.is_adopting() || !host_.link.notes.contains(kAcceptedLossNote)) co_return lost_at_source(sign);
+  co_return co_await truncate(std::min(source_start_, log().log_start_offset()), sign);
 }
 
 // It always fails, because copying continues only in the next epoch.
@@ -176,7 +203,8 @@ Task<LinkResult<>> CopiedPartition::apply(const wire::FetchResponse::PartitionDa
   if (!last_batch_.empty()) {
     const auto first = wire::BatchWalker(records).next();
     if (first && !*first) co_return LinkResult<>();
-    if (contradicts(records, last_batch_)) co_return replaced_at_source("it has other records at the same offsets");
+    if (contradicts(records, last_batch_))
+      co_return co_await stop_or_begin_again("it has other records at the same offsets");
     last_batch_ = OwnedBytes();
   }
   awaits_followers();  // They may have caught up during the fetch.
@@ -185,10 +213,10 @@ Task<LinkResult<>> CopiedPartition::apply(const wire::FetchResponse::PartitionDa
   if (done && source_start_ == source_end && log().log_end_offset() < source_end)
     done = co_await continue_at(source_end);
   if (done) done = co_await append(records);
-  if (!done) co_return done;
+  if (!done && !wishes_for_keys_) co_return done;
   matched_epoch_ = source_epoch_;
+  is_lost_at_source_ = false;
   progress_.fetched(source_end, log().log_end_offset(), std::move(confirmed));
-  if (first_pass_ && !is_behind()) end_first_pass();
   co_return done;
 }
 
@@ -198,30 +226,70 @@ Task<LinkResult<>> CopiedPartition::append(ByteView records) {
     const auto piece = take_piece(records, fetch_offset());
     if (!piece) co_return piece.error();
     if (piece->bytes.empty()) break;
-    if (piece->has_gaps && may_miss_tombstones())
-      co_return co_await truncate(log().log_start_offset(), "it was behind for longer than delete.retention.ms");
+    wishes_for_keys_ = piece->has_gaps && may_miss_tombstones();
+    if (wishes_for_keys_) co_return LinkError{"The keys of the copy have to be compared with those of the source."};
     auto done = require_epoch_above(piece->highest_epoch);
     if (done) done = co_await continue_at(std::min(piece->begin, fetch_offset()));
-    if (done) done = co_await append_piece(*piece);
     if (!done) co_return done;
+    auto appending = missed_ ? append_with_missed(*piece) : append_piece(*piece);
+    done = co_await std::move(appending);
+    if (!done) co_return done;
+    if (piece->end >= compared_end_) missed_.reset();
   }
   co_return LinkResult<>();
 }
 
-bool CopiedPartition::outlasts_tombstones(Instant since) const {
-  const storage::LogConfig& config = log().config();
-  return config.cleanup_compact && (host_.now() - since) / std::chrono::milliseconds{1} > config.delete_retention_ms;
-}
-
+// A new leader does not know for how long the copy has been behind.
 bool CopiedPartition::may_miss_tombstones() const {
-  return !first_pass_ && !is_empty() && outlasts_tombstones(progress_.last_complete().value_or(*last_written_));
+  const storage::LogConfig& config = log().config();
+  if (!config.cleanup_compact || is_empty() || log().log_end_offset() < compared_end_ || !keys_problem_.empty())
+    return false;
+  const std::optional<Instant> since = std::max(progress_.last_complete(), same_keys_at_);
+  return !since || (host_.now() - *since) / std::chrono::milliseconds{1} >= config.delete_retention_ms;
 }
 
-// A first pass that takes too long is not repeated, because the next one would too.
-void CopiedPartition::end_first_pass() {
-  if (!outlasts_tombstones(*std::exchange(first_pass_, std::nullopt))) return;
-  log_warn("Copying a compacted partition took longer than delete.retention.ms: it may have keys that were deleted",
-           field("link", mark_.link), field("partition", partition_->id().to_string()));
+wire::FetchRequest CopiedPartition::single_fetch(Offset from, std::int32_t bytes_max) const {
+  wire::FetchRequest request;
+  auto& topic = request.topics.emplace_back();
+  topic.topic = mark_.source_topic;
+  topic.topic_id = mark_.source_id;
+  auto& wanted = topic.partitions.emplace_back();
+  wanted.partition = index_.value;
+  wanted.current_leader_epoch = source_epoch_.value;
+  wanted.fetch_offset = from.value;
+  wanted.partition_max_bytes = bytes_max;
+  return request;
+}
+
+void CopiedPartition::set_missed(std::unique_ptr<MissedDeletions> missed, Offset end, Instant began) {
+  missed_ = missed->count() > 0 ? std::move(missed) : nullptr;
+  compared_end_ = end;
+  same_keys_at_ = began;
+}
+
+void CopiedPartition::give_up_keys(const std::string& why) {
+  keys_problem_ = "The copy may have keys that the source has deleted. " + why +
+                  " Raise delete.retention.ms there, and delete the topic here while the link is paused.";
+}
+
+// After a failure the keys are compared again.
+Task<LinkResult<>> CopiedPartition::append_with_missed(const CopyPiece& piece) {
+  const auto work = [this, &piece, from = log().log_end_offset()] {
+    return missed_->fill(piece.bytes, from, compared_end_);
+  };
+  const LinkResult<OwnedBytes> filled = co_await host_.pool.run(work);
+  LinkResult<> done;
+  if (!filled) done = filled.error();
+  for (ByteView rest = filled ? ByteView(*filled) : ByteView(); done && !rest.empty();) {
+    const auto next = take_piece(rest, log().log_end_offset());
+    if (!next) done = next.error();
+    if (next && !next->bytes.empty()) done = co_await append_piece(*next);
+  }
+  if (!done || missed_->count() == 0) missed_.reset();
+  if (done) co_return done;
+  same_keys_at_.reset();
+  compared_end_ = Offset{0};
+  co_return done;
 }
 
 // The log start of the source may lie beyond the copy, or inside a batch.
@@ -229,7 +297,7 @@ Task<LinkResult<>> CopiedPartition::continue_at(Offset offset) {
   const Offset end = log().log_end_offset();
   if (offset == end) co_return LinkResult<>();
   if (offset < end) {
-    if (!is_empty()) co_return replaced_at_source("one of its batches overlaps the copy");
+    if (!is_empty()) co_return co_await stop_or_begin_again("one of its batches overlaps the copy");
     co_return co_await truncate(offset, "the first batch of the source begins earlier");
   }
   if (auto role = check_role(); !role) co_return role;
@@ -261,11 +329,11 @@ Task<LinkResult<>> CopiedPartition::append_piece(const CopyPiece& piece) {
   if (auto role = check_role(); !role) co_return role;
   const auto tenant = admit_for_tenant(piece);
   if (!tenant) co_return tenant.error();
-  if (is_empty()) first_pass_ = host_.now();
+  if (is_empty()) same_keys_at_ = host_.now();
   const std::int64_t producers_before = std::ssize(log().producers().producers());
   const auto appended = co_await partition_->copier().append(piece.bytes, leader_epoch_);
   if (!appended) co_return not_written(appended.error(), piece.begin);
-  progress_.appended(piece);
+  progress_.appended(piece, host_.link.phase != LinkPhase::copying, host_.now());
   unreplicated_bytes_ += piece.bytes.size();
   if (*tenant) {
     const std::int64_t new_producers = std::ssize(log().producers().producers()) - producers_before;

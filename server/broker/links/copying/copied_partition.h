@@ -6,12 +6,16 @@
 
 #include "server/broker/links/copying/copy_host.h"
 #include "server/broker/links/copying/copy_progress.h"
+#include "server/broker/links/copying/missed_deletions.h"
 #include "server/replica/partitions/partition.h"
+#include "wire/schema/fetch_request.h"
 #include "wire/schema/fetch_response.h"
 
 namespace muir::server {
 
 class Tenant;
+
+inline constexpr std::int16_t kLastFetchByName = 12;
 
 // Applies what the source says about one partition to its copy, during one leader epoch of this broker.  After a
 // failure the caller looks for the source's leader again, and begins with bind().  An error is final if the operator
@@ -27,7 +31,11 @@ class CopiedPartition {
   Epoch leader_epoch() const { return leader_epoch_; }
   Epoch source_epoch() const { return source_epoch_; }
   CopyProgress& progress() { return progress_; }
-  void describe(SurveyedPartition& surveyed, std::uint64_t log_bytes) const;
+  const CopyProgress& progress() const { return progress_; }
+  void describe(SurveyedPartition& surveyed, const storage::Log& stored) const;
+
+  // Removes the records of a drill, if the link has this phase_version.  Returns true once the log has none.
+  Task<bool> return_to(CopyEnd sealed, std::int64_t phase_version);
 
   // The epoch has ended, or the topic is no copy any more.
   void retire() { is_retired_ = true; }
@@ -55,14 +63,27 @@ class CopiedPartition {
   Task<LinkResult<>> follow_log_start();
   bool has_deleted_records() const { return last_batch_.empty() && log().log_start_offset() < source_start_; }
 
+  // The rest serves compare_keys().  append() fails and wishes for it if the copy may have missed a tombstone.
+  bool take_wish_for_keys() { return std::exchange(wishes_for_keys_, false); }
+  std::shared_ptr<storage::Log> shared_log() const { return partition_->shared_log(); }
+  Offset source_start() const { return source_start_; }
+  wire::FetchRequest single_fetch(Offset from, std::int32_t bytes_max) const;
+  std::optional<std::int16_t> fetch_version_max() const {
+    return mark_.source_id.is_zero() ? std::optional(kLastFetchByName) : std::nullopt;
+  }
+  // The comparison began at `began`, and has read the source up to `end`.
+  void set_missed(std::unique_ptr<MissedDeletions> missed, Offset end, Instant began);
+  void give_up_keys(const std::string& why);
+
  private:
   LinkResult<> check_role() const;
   LinkResult<> require_epoch_above(Epoch epoch);
   void request_epoch(Epoch epoch);
   bool is_empty() const { return log().log_start_offset() == log().log_end_offset(); }
   bool may_miss_tombstones() const;
-  bool outlasts_tombstones(Instant since) const;
-  void end_first_pass();
+  LinkError lost_at_source(std::string_view sign);
+  Task<LinkResult<>> stop_or_begin_again(const char* sign);
+  Task<LinkResult<>> append_with_missed(const CopyPiece& piece);
   Task<LinkResult<>> truncate(Offset offset, std::string reason);
   Task<LinkResult<>> continue_at(Offset offset);
   Task<LinkResult<>> append_piece(const CopyPiece& piece);
@@ -81,10 +102,14 @@ class CopiedPartition {
   Offset source_start_{0};
   OwnedBytes last_batch_;  // Not empty while the source has to show that it has this batch too.
 
-  std::optional<Instant> last_written_;  // As the files said when this broker began to lead.
-  std::optional<Instant> first_pass_;    // When the log got its first records, if it has not been complete since.
-  bool was_truncated_ = false;           // The followers have not truncated yet.
-  std::size_t unreplicated_bytes_ = 0;   // Appended since the followers last had everything.
+  std::optional<Instant> same_keys_at_;  // When the copy was empty, or a comparison began.
+  Offset compared_end_{0};
+  std::unique_ptr<MissedDeletions> missed_;  // For the offsets below compared_end_.
+  std::string keys_problem_;
+  bool wishes_for_keys_ = false;
+  bool is_lost_at_source_ = false;
+  bool was_truncated_ = false;          // The followers have not truncated yet.
+  std::size_t unreplicated_bytes_ = 0;  // Appended since the followers last had everything.
   Instant last_replicated_{};
 };
 

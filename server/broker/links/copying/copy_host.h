@@ -12,6 +12,7 @@
 
 namespace muir::server {
 
+class Pool;
 class ShardReplicas;
 class TenantCache;
 
@@ -19,7 +20,7 @@ class TenantCache;
 // Owner: the LinkCopier.
 struct CopyHost {
   Instant now() const { return shard.clock().now(); }
-  // Returns whether the operator has agreed to discard what a former source has alone.
+  // Returns whether the operator has agreed to discard what the source lacks.
   bool is_adopting() const { return link.notes.contains(kAdoptedNote); }
   // Returns null without a limit.  None applies while clients wait for a switch.
   CopyRate* rate_limit() const { return link.phase == LinkPhase::holding ? nullptr : rate.get(); }
@@ -27,6 +28,7 @@ struct CopyHost {
   Shard& shard;
   ShardReplicas& replicas;
   CopyMemory& memory;
+  Pool& pool;
   const TenantCache* tenants = nullptr;  // Null on a broker without tenants.
   LinkRecord link{};
   std::shared_ptr<CopyRate> rate{};

@@ -14,7 +14,12 @@ constexpr std::int64_t kPartitionLagMax = std::int64_t{1} << 43;  // A sum over 
 
 }  // namespace
 
-void CopyProgress::appended(const CopyPiece& piece) {
+void CopyProgress::appended(const CopyPiece& piece, bool is_switching, Instant now) {
+  constexpr std::size_t kRangesMax = 256;
+  if (!is_switching || data_.size() >= kRangesMax) data_.clear();
+  for (const WrittenRange& range : piece.data)
+    if (is_switching) add_range(data_, range);
+  if (confirmed_ && !piece.data.empty()) written_at_ = now;
   bytes_ += std::ssize(piece.bytes);
   records_ += static_cast<double>(piece.end - piece.begin);
   last_plain_offset_ = piece.last_plain_offset == kNoOffset ? last_plain_offset_ : piece.last_plain_offset;
@@ -52,6 +57,9 @@ void CopyProgress::describe(SurveyedPartition& surveyed, std::uint64_t log_bytes
   surveyed.last_plain_offset = last_plain_offset_.value < surveyed.end ? last_plain_offset_.value : -1;
   surveyed.highest_producer_id = highest_producer_id_.value;
   surveyed.copied_bytes = bytes_;
+  surveyed.data = data_;
+  surveyed.is_retrying = failures_ > 0 && !error_.is_final;
+  if (written_at_) surveyed.idle_ms = (now - *written_at_) / std::chrono::milliseconds{1};
   if (error_.is_final || now - first_failure_ >= kFailureGrace) surveyed.problem = error_.message;
 
   LinkLag& lag = surveyed.lag;

@@ -16,7 +16,7 @@ class CopyProgress {
  public:
   explicit CopyProgress(Instant now) : began_(now) {}
 
-  void appended(const CopyPiece& piece);
+  void appended(const CopyPiece& piece, bool is_switching, Instant now);
   // A response has been applied.  `confirmed` is the time of the last response of its fetch session, which leaves out
   // the partitions that do not change.
   void fetched(Offset source_end, Offset end, std::shared_ptr<const Instant> confirmed);
@@ -41,6 +41,8 @@ class CopyProgress {
   std::shared_ptr<const Instant> confirmed_;  // Null unless the copy has everything.
   std::int64_t bytes_ = 0;
   double records_ = 0;
+  WrittenRanges data_;
+  std::optional<Instant> written_at_;
   Offset last_plain_offset_ = kNoOffset;
   ProducerId highest_producer_id_ = kNoProducerId;
   int failures_ = 0;

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "server/broker/links/copying/key_comparison.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {
@@ -65,7 +66,7 @@ Task<void> CopyRouter::run() {
 
 Task<LinkResult<>> CopyRouter::refresh(const std::vector<CopiedPartitionPtr>& copies) {
   if (!source_) {
-    auto opening = SourceCluster::open(host_.shard, pool_, host_.link);
+    auto opening = SourceCluster::open(host_.shard, host_.pool, host_.link);
     const auto opened = co_await opening;
     if (!opened) co_return opened.error();
     source_ = *opened;
@@ -131,12 +132,22 @@ Task<void> CopyRouter::run_stream(StreamKey key, std::shared_ptr<CopyStream> str
 
 void CopyRouter::retry(const CopiedPartitionPtr& copy, const LinkError& error) {
   if (pauses_.is_stopped() || copy->is_retired()) return;
+  if (copy->take_wish_for_keys()) return tasks_.spawn("compare the keys of a copy", compare_and_retry(copy));
   const bool is_new = copy->progress().failed(error, host_.now());
   if (is_new && error.is_final) {
     log_error("Stopped copying a partition", field("link", host_.link.name), field("topic", copy->mark().source_topic),
               field("partition", copy->key().partition.value), field("reason", error.message));
   }
   waiting_.emplace(host_.now() + copy->progress().retry_pause(), copy);
+  pauses_.notify();
+}
+
+Task<void> CopyRouter::compare_and_retry(CopiedPartitionPtr copy) {
+  copy->progress().left_session();
+  const auto turn = co_await comparisons_.turn();
+  const auto compared = co_await compare_keys(host_, *source_, *copy);
+  if (!compared) co_return retry(copy, compared.error());
+  add(copy);
   pauses_.notify();
 }
 

@@ -14,7 +14,7 @@ namespace muir::server {
 // Owner: the LinkCopier.
 class CopyRouter {
  public:
-  CopyRouter(CopyHost& host, Pool& pool) : host_(host), pool_(pool) {}
+  explicit CopyRouter(CopyHost& host) : host_(host) {}
 
   // These take effect with wake().  A partition that is retired or has a new leader leaves its stream by recheck().
   void add(CopiedPartitionPtr copy);
@@ -31,11 +31,12 @@ class CopyRouter {
   Task<LinkResult<>> refresh(const std::vector<CopiedPartitionPtr>& copies);
   LinkResult<> route(const CopiedPartitionPtr& copy);
   void retry(const CopiedPartitionPtr& copy, const LinkError& error);
+  Task<void> compare_and_retry(CopiedPartitionPtr copy);
   Task<void> watch_leaders();
   Task<void> run_stream(StreamKey key, std::shared_ptr<CopyStream> stream);
 
   CopyHost& host_;
-  Pool& pool_;
+  storage::AppendQueue comparisons_;  // One at a time, which limits their memory.
   std::shared_ptr<SourceCluster> source_;
   Wakeups pauses_{host_.shard};
   Wakeups watch_pauses_{host_.shard};

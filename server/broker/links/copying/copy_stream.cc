@@ -12,7 +12,6 @@
 namespace muir::server {
 namespace {
 
-constexpr std::int16_t kLastFetchByName = 12;
 constexpr std::chrono::milliseconds kCopyWait{500}, kRecheckPauseMin{2};
 constexpr std::chrono::milliseconds kCopyTimeout{10'000}, kTimeoutPerFailure{5'000};
 constexpr std::chrono::milliseconds kEmptyFetchInterval{5}, kSourceThrottleMax{30'000};
@@ -229,15 +228,7 @@ Task<void> CopyStream::probe_stalled() {
 // releases leaves none at the end of a log.  The copy then reaches the same end by a batch without records.
 Task<LinkResult<>> CopyStream::probe(CopiedPartition& copy) {
   const Offset from = copy.fetch_offset(), known_end = copy.progress().source_end();
-  wire::FetchRequest request;
-  auto& topic = request.topics.emplace_back();
-  topic.topic = copy.mark().source_topic;
-  topic.topic_id = copy.mark().source_id;
-  auto& wanted = topic.partitions.emplace_back();
-  wanted.partition = copy.key().partition.value;
-  wanted.current_leader_epoch = copy.source_epoch().value;
-  wanted.fetch_offset = from.value;
-  wanted.partition_max_bytes = 1;  // The first batch is sent whatever its size.
+  const wire::FetchRequest request = copy.single_fetch(from, 1);  // The first batch is sent whatever its size.
   const auto received = co_await send(request);
   if (!received) co_return received.error();
   const auto& topics = received->message.responses;

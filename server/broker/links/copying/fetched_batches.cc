@@ -41,6 +41,7 @@ void add_to_piece(CopyPiece& piece, const FetchedHeader& header, ByteView bytes)
   piece.end = header.last_offset() + 1;
   piece.highest_epoch = std::max(piece.highest_epoch, header.leader_epoch);
   piece.highest_producer_id = std::max(piece.highest_producer_id, header.producer_id);
+  if (!header.is_control()) add_range(piece.data, {header.base_offset.value, piece.end.value});
   if (!header.has_producer_id()) piece.last_plain_offset = header.last_offset();
 }
 

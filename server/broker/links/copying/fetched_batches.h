@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "server/metadata/links/link_error.h"
+#include "server/metadata/links/written_ranges.h"
 #include "wire/base/bytes.h"
 #include "wire/base/ids.h"
 
@@ -24,6 +25,7 @@ struct CopyPiece {
   ProducerId highest_producer_id = kNoProducerId;
   Offset last_plain_offset = kNoOffset;  // In the last batch without a producer id.
   bool has_gaps = false;                 // Compaction has removed records before or in it.
+  WrittenRanges data;                    // Its batches, without markers.
 };
 
 // Removes the next piece from the front of `records`, and skips the batches that end at or below `from`.  The piece is

@@ -14,7 +14,7 @@ constexpr std::chrono::milliseconds kEpochRetryPause{500};
 }  // namespace
 
 LinkCopier::LinkCopier(const Broker& broker, ShardReplicas& replicas, CopyMemory& memory)
-    : broker_(broker), host_{*Shard::current(), replicas, memory, broker.tenants} {}
+    : broker_(broker), host_{*Shard::current(), replicas, memory, broker.pool, broker.tenants} {}
 
 void LinkCopier::set_topic(const TopicCopy& mark, const Epochs& led) {
   std::map<PartitionId, CopiedPartitionPtr> retired;
@@ -68,7 +68,7 @@ Task<void> LinkCopier::run() {
       co_await host_.wakeups.wait(kCopierIdleTime);
       continue;
     }
-    const auto router = std::make_shared<CopyRouter>(host_, broker_.pool);
+    const auto router = std::make_shared<CopyRouter>(host_);
     for (const auto& [key, copy] : partitions_) router->add(copy);
     router_ = router;
     host_.may_change_logs = true;

@@ -21,6 +21,7 @@ SurveyedPartition survey_partition(Partition& partition, const SurveyOptions& op
   surveyed.end = log.log_end_offset().value;
   surveyed.high_watermark = log.high_watermark().value;
   surveyed.is_settled = partition.copier().is_settled();
+  surveyed.has_enough_replicas = !partition.state().is_under_min_isr();
   if (!options.topics.empty()) {
     for (const auto& [epoch, start] : log.leader_epochs().entries())
       surveyed.epochs.push_back({epoch.value, start.value});
@@ -74,6 +75,12 @@ Task<void> ShardCopiers::survey(const MetadataImage& image, const std::string& l
     if (const TopicImage* const topic = image.topics.find(id))
       for (const auto& [index, registration] : topic->partitions) wanted.try_emplace({id, index});
   }
+  for (const CopyEnd& sealed : options.ends) {
+    const auto copy = wanted.find({sealed.topic_id, PartitionId{sealed.partition}});
+    if (copy == wanted.end() || !copy->second) continue;
+    const bool has_returned = co_await copy->second->return_to(sealed, options.phase_version);
+    if (!has_returned) wanted.erase(copy);
+  }
   const bool is_copying = may_change_copies(find_link(image, link));
   TurnBudget budget;
   for (const auto& one : wanted) {
@@ -84,7 +91,7 @@ Task<void> ShardCopiers::survey(const MetadataImage& image, const std::string& l
     if (!is_copying) co_await partition.copier().await_changes();
     if (partition.is_stopped() || !partition.state().is_leader()) continue;
     found.push_back(survey_partition(partition, options));
-    if (one.second) one.second->describe(found.back(), partition.log().size_bytes());
+    if (one.second) one.second->describe(found.back(), partition.log());
   }
 }
 

@@ -2,10 +2,25 @@
 
 #include <utility>
 
+#include "server/broker/links/driver/switch_note.h"
 #include "server/broker/links/source/link_settings.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {
+namespace {
+
+constexpr const char* kRestrictionsDocument = "restrictions";
+constexpr std::ptrdiff_t kRestrictionsMax = 100'000;
+constexpr std::int64_t kRestrictionsKeptMs = 24LL * 3600 * 1000;  // The highest failover.undo.ms.
+
+Restrictions restrictions_since(const StateFollower& state, std::int64_t time_ms) {
+  auto all = from_link_text<Restrictions>(state.document(kRestrictionsDocument).value_or(""));
+  if (!all) return {};
+  std::erase_if(*all, [time_ms](const Restriction& one) { return one.time_ms < time_ms; });
+  return std::move(*all);
+}
+
+}  // namespace
 
 DrivenLink::DrivenLink(LinkContext& broker, std::string link)
     : context(broker), name(std::move(link)), wakeups(broker.shard()), state(broker, name) {}
@@ -36,7 +51,7 @@ Task<LinkResult<>> DrivenLink::connect(const LinkRecord& link) {
   if (!opened) co_return opened.error();
   if (!is_in(link)) co_return LinkError{"The link has changed."};
   source = std::move(*opened);
-  mirror.emplace(context, source);
+  mirror.emplace(context, source, [this](Restrictions added) { return store_restrictions(std::move(added)); });
   is_connected = true;
   co_return LinkResult<>();
 }
@@ -45,6 +60,25 @@ void DrivenLink::disconnect() {
   if (!std::exchange(is_connected, false)) return;
   const auto closing = source;  // A failed call may replace the member at once.
   closing->close();
+}
+
+Task<LinkResult<>> DrivenLink::store_restrictions(Restrictions added) {
+  const auto turn = co_await storing.turn();
+  const std::int64_t now_ms = context.shard().clock().wall_ms();
+  Restrictions all = restrictions_since(state, now_ms - kRestrictionsKeptMs);
+  for (Restriction& one : added) {
+    one.time_ms = now_ms;
+    one.text = printable_source_text(one.text);
+    all.push_back(std::move(one));
+  }
+  all.erase(all.begin(), all.end() - std::min(std::ssize(all), kRestrictionsMax));
+  co_return co_await state.save(kRestrictionsDocument, to_link_text(all));
+}
+
+Restrictions DrivenLink::recent_restrictions(const LinkRecord& link, std::int64_t time_ms) const {
+  const auto settings = LinkSettings::read(link.settings);
+  if (!settings || !is_standby(link) || settings->undo_time.count() == 0) return {};
+  return restrictions_since(state, time_ms - settings->undo_time.count());
 }
 
 }  // namespace muir::server

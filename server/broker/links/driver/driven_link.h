@@ -11,6 +11,7 @@
 #include "server/broker/links/mirror/metadata_mirror.h"
 #include "server/broker/links/source/source_cluster.h"
 #include "server/broker/links/state/state_follower.h"
+#include "storage/log/append_queue.h"
 
 namespace muir::server {
 
@@ -35,6 +36,11 @@ struct DrivenLink {
   // Fails the calls to the source that are in progress.
   void disconnect();
 
+  // The restrictions that a standby has copied are a document in the link's topic.
+  Task<LinkResult<>> store_restrictions(Restrictions added);
+  // Returns those that a failover at this time undoes.
+  Restrictions recent_restrictions(const LinkRecord& link, std::int64_t time_ms) const;
+
   LinkContext& context;
   const std::string name;
   Wakeups wakeups;  // Notified of new metadata and of the reports of proxies.
@@ -43,6 +49,7 @@ struct DrivenLink {
   std::shared_ptr<SourceCluster> source;
   std::optional<MetadataMirror> mirror;
   bool is_connected = false;
+  storage::AppendQueue storing;  // Orders store_restrictions().
   std::string step;
   std::string obstacle;  // A sentence on what the switch waits for.
 };

@@ -5,7 +5,7 @@
 #include <map>
 #include <string>
 
-#include "server/broker/links/driver/cluster_survey.h"
+#include "server/broker/links/source/cluster_survey.h"
 #include "server/metadata/partition_key.h"
 
 namespace muir::server {

@@ -8,8 +8,8 @@
 
 namespace muir::server {
 
-// Decides the verbs that only change the record of a link: alter, pause, resume, switch, cancel and failover.  Returns
-// no change if the link already does what the verb asks for.  Pure.
+// Decides the verbs that only change the record of a link: alter, pause, resume, switch, cancel, failover, drill and
+// end-drill.  Returns no change if the link already does what the verb asks for.  Pure.
 LinkResult<std::optional<LinkChange>> decide_link_command(const LinkRecord& link, const LinkCall& call,
                                                           std::int64_t now_ms);
 

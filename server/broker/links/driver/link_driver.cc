@@ -5,7 +5,7 @@
 
 #include "server/broker/links/context/adoption.h"
 #include "server/broker/links/driver/link_switch.h"
-#include "server/broker/links/import/state_import.h"
+#include "server/broker/links/driver/source_notices.h"
 #include "server/broker/links/source/link_settings.h"
 #include "server/runtime/log.h"
 #include "server/runtime/troubles.h"
@@ -16,7 +16,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kWorkPauseMin{10};
 constexpr std::chrono::milliseconds kWorkPauseMax{1'000};
-constexpr std::chrono::milliseconds kPromotionPauseMax{200};
+constexpr std::chrono::seconds kStateGrace{2};  // Covers a pass over groups and transactions.
+constexpr std::size_t kGapsMax = 100;
 constexpr std::chrono::milliseconds kMeasureInterval{500};  // And one millisecond for every two partitions.
 constexpr std::chrono::hours kUntilNextPhase{1};
 
@@ -42,9 +43,7 @@ Task<void> LinkDriver::run() {
     }
     if (std::exchange(problem_, done.error().message) != done.error().message)
       log_warn("A link cannot go on yet", field("link", link.name), field("error", problem_));
-    const auto pause =
-        std::min(backoff.next(), link.phase == LinkPhase::promoting ? kPromotionPauseMax : kWorkPauseMax);
-    co_await driven_.pause(link, pause);
+    co_await driven_.pause(link, backoff.next());
   }
   co_await measuring.close();
   co_await interruptions_.close();
@@ -84,23 +83,18 @@ Task<LinkResult<>> LinkDriver::work(LinkRecord link) {
   if (link.phase_version != seen_.phase_version) metadata_changed();
   co_await interruptions_.close();
   if (!driven_.is_in(link)) co_return done;
-  if (link.phase == LinkPhase::holding) {
-    done = co_await driven_.context.change(
-        cancellation_of(link, "A node of the destination failed during the switch. Run it again."));
-  } else if (!is_loaded_) {
+  if (!is_loaded_ && link.phase != LinkPhase::holding) {
     done = co_await driven_.state.load();
     is_loaded_ = done.has_value();
-  } else if (link.phase == LinkPhase::reversing) {
-    done = co_await adopt(link);
+  } else if (SwitchMachine::runs_in(link.phase)) {
+    if (link.phase == LinkPhase::watching) follow_state(link);
+    if (link.phase == LinkPhase::reversing) has_mirrored_ = false;
+    problem_.clear();
+    LinkSwitch steps(driven_, promotion_);
+    co_await steps.run();
   } else if (link.phase == LinkPhase::copying) {
     done = co_await copy(link);
-  } else if (link.phase == LinkPhase::watching) {
-    follow_state(link);
-    LinkSwitch attempt(driven_, link);
-    co_await attempt.run();
-  } else if (link.phase == LinkPhase::promoting) {
-    done = co_await promotion_.advance(link);
-  } else if (link.phase == LinkPhase::promoted && !switch_note_of(link).is_failover) {
+  } else if (link.phase == LinkPhase::promoted && !is_in_drill(link)) {
     co_await watch_source(link);
   } else {
     done = co_await driven_.state.freeze();
@@ -109,26 +103,38 @@ Task<LinkResult<>> LinkDriver::work(LinkRecord link) {
   co_return done;
 }
 
-// The topics become read-only first, so that no client or coordinator adds to what is discarded.
-Task<LinkResult<>> LinkDriver::adopt(const LinkRecord& link) {
-  auto done = co_await driven_.connect(link);
-  if (done) done = co_await driven_.mirror->sync(link);
-  StateImport import(driven_.context, link, driven_.state.state());
-  if (done) done = co_await import.wipe();
-  const SwitchNote none;
-  if (done) done = co_await driven_.context.change(phase_change(link, LinkPhase::copying, none));
-  co_return done;
-}
-
 Task<LinkResult<>> LinkDriver::copy(const LinkRecord& link) {
   follow_state(link);
   auto done = co_await driven_.connect(link);
   if (done) done = co_await driven_.mirror->sync(link);
+  if (driven_.is_connected && (done || !driven_.mirror->problems().empty())) {
+    const auto noted = co_await note_gaps(link);
+    if (done) done = noted;
+  }
   if (!done) co_return done;
+  co_await notify_once(link);
   problem_.clear();
   has_mirrored_ = true;
   co_await driven_.pause(link, refresh_interval_of(link));
   co_return done;
+}
+
+Task<LinkResult<>> LinkDriver::note_gaps(const LinkRecord& link) {
+  const auto before = note_of<LinkGaps>(link, LinkGaps::kNote);
+  LinkGaps gaps{driven_.mirror->problems(),
+                before.since_ms < 0 ? driven_.context.shard().clock().wall_ms() : before.since_ms};
+  gaps.problems.resize(std::min(gaps.problems.size(), kGapsMax));
+  if (gaps.problems == before.problems) co_return LinkResult<>();
+  LinkChange change = change_in_phase(link);
+  change.notes[LinkGaps::kNote] = gaps.problems.empty() ? std::nullopt : std::optional(to_link_text(gaps));
+  co_return co_await driven_.context.change(std::move(change));
+}
+
+Task<void> LinkDriver::notify_once(const LinkRecord& link) {
+  if (notified_in_ == link.phase_version) co_return;
+  const LinkSeal* const seal = is_promoted_in(link.phase) ? promotion_.seal() : nullptr;
+  const auto notified = co_await notify_source(driven_, link, seal);
+  if (notified) notified_in_ = link.phase_version;
 }
 
 void LinkDriver::follow_state(const LinkRecord& link) {
@@ -137,11 +143,16 @@ void LinkDriver::follow_state(const LinkRecord& link) {
 
 // A source that does not respond is no problem: the operator may have stopped it.
 Task<void> LinkDriver::watch_source(const LinkRecord& link) {
-  const bool goes_on = co_await driven_.pause(link, refresh_interval_of(link));
-  if (!goes_on) co_return;
+  if (switch_note_of(link).options.skips_offline && skipped_problem_ != "") {
+    const auto finished = co_await promotion_.finish_skipped(link);
+    skipped_problem_ = finished ? "" : finished.error().message;
+  }
   const auto connected = co_await driven_.connect(link);
-  if (!connected) co_return;
-  const auto late = co_await promotion_.count_late_records();
+  if (connected) co_await notify_once(link);
+  has_tried_to_close_ = true;
+  const bool goes_on = co_await driven_.pause(link, refresh_interval_of(link));
+  if (!goes_on || !connected || promotion_.seal() == nullptr) co_return;
+  const auto late = co_await count_late_records(driven_, *promotion_.seal());
   if (!late || *late <= late_records_) co_return;
   late_records_ = *late;
   log_error("The source of a link has got records after the switch", field("link", link.name), field("records", *late));
@@ -211,13 +222,43 @@ LinkStatus LinkDriver::status(bool lists_topics) const {
   status.transactions = static_cast<std::int64_t>(driven_.state.state().transaction_count());
   if (!problem_.empty()) status.problems.push_back(problem_);
   if (link.phase == LinkPhase::promoted) status.late_records = late_records_;
-  if (link.phase >= LinkPhase::promoting) return status;
+  if (!skipped_problem_.value_or("").empty()) status.problems.push_back(*skipped_problem_);
+  const SwitchNote note = switch_note_of(link);
+  if (link.phase == LinkPhase::promoted && note.closes_source && !has_tried_to_close_ && !status.is_source_closed)
+    status.step = "close";
+  if (!is_cancellable_in(link.phase) && !driven_.obstacle.empty()) {
+    const bool can_skip = link.phase == LinkPhase::promoting && !status.is_drill && !note.options.skips_offline &&
+                          (note.step == PromotionStep::seal || note.step == PromotionStep::markers);
+    status.problems.push_back(driven_.obstacle +
+                              (can_skip ? " If that lasts, run `muir link failover` with --skip-offline." : ""));
+  }
+  const std::int64_t now_ms = driven_.context.shard().clock().wall_ms();
+  if (status.is_drill) status.lag.ms = std::max<std::int64_t>(now_ms - note.held_since_ms, 0);
+  if (link.phase >= LinkPhase::promoting || status.is_drill) return status;
   if (driven_.mirror) std::ranges::copy(driven_.mirror->problems(), std::back_inserter(status.problems));
   if (!driven_.state.problem().empty()) status.problems.push_back(driven_.state.problem());
   meter_.describe(status, lists_topics);
+  if (std::chrono::milliseconds{driven_.state.lag_ms()} > refresh_interval_of(link) + kStateGrace)
+    status.lag.ms = std::max(status.lag.ms, driven_.state.lag_ms());
+  if (const auto gaps = note_of<LinkGaps>(link, LinkGaps::kNote); !gaps.problems.empty()) {
+    status.is_measured = false;
+    status.lag.ms = std::max(status.lag.ms, now_ms - gaps.since_ms);
+  }
   if (!link.notes.contains(kReadOnceNote)) status.is_measured = false;
   if (driven_.state.lag_ms() < 0 || (link.phase == LinkPhase::copying && !has_mirrored_)) status.is_measured = false;
   return status;
+}
+
+Task<LinkResult<LinkFindings>> LinkDriver::findings() {
+  LinkSwitch examination(driven_, promotion_);
+  auto all = co_await examination.examine_clients();
+  if (!all) co_return all;
+  const LinkRecord link = driven_.record();
+  std::ranges::move(driven_.proxies.findings(link), std::back_inserter(*all));
+  const Restrictions recent = driven_.recent_restrictions(link, driven_.context.shard().clock().wall_ms());
+  for (const Restriction& one : std::span(recent).last(std::min(recent.size(), kGapsMax)))
+    all->push_back({LinkSeverity::note, "recent-restriction", "", "A failover would now undo " + one.text + "."});
+  co_return all;
 }
 
 LinkResult<PromotionReport> LinkDriver::report() {
@@ -238,6 +279,8 @@ LinkStatus recorded_status(const LinkRecord& link) {
   status.settings = without_secrets(link.settings);
   status.cancellation = note.cancellation;
   status.pause_ms = note.pause_ms;
+  status.is_drill = is_in_drill(link);
+  status.is_source_closed = link.notes.contains(kSourceClosedNote);
   if (link.phase == LinkPhase::promoting) status.step = boost::describe::enum_to_string(note.step, "");
   return status;
 }

@@ -26,14 +26,15 @@ class LinkDriver {
 
   LinkStatus status(bool lists_topics) const;
   LinkResult<PromotionReport> report();
-  std::vector<LinkFinding> findings() const { return driven_.proxies.findings(driven_.record()); }
+  Task<LinkResult<LinkFindings>> findings();
   const std::string& obstacle() const { return driven_.obstacle; }
 
  private:
   Task<LinkResult<>> work(LinkRecord link);
-  Task<LinkResult<>> adopt(const LinkRecord& link);
   Task<LinkResult<>> copy(const LinkRecord& link);
+  Task<LinkResult<>> note_gaps(const LinkRecord& link);
   Task<void> watch_source(const LinkRecord& link);
+  Task<void> notify_once(const LinkRecord& link);
   Task<void> measure();
   Task<void> report_troubles();
   Task<void> note_first_read(const LinkRecord& link);
@@ -49,6 +50,9 @@ class LinkDriver {
   LinkRecord seen_ = driven_.record();
   std::int64_t followed_in_ = -1;  // The phase_version in which the StateFollower was started.
   std::int64_t late_records_ = 0;
+  std::int64_t notified_in_ = -1;  // The phase_version of which the source was told.
+  bool has_tried_to_close_ = false;
+  std::optional<std::string> skipped_problem_;  // Empty when the skipped partitions are finished.
   std::string problem_;
   bool is_loaded_ = false;
   bool has_mirrored_ = false;

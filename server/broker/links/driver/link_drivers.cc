@@ -6,7 +6,7 @@
 #include "server/broker/links/driver/link_driver.h"
 #include "server/broker/links/driver/link_setup.h"
 #include "server/broker/links/driver/link_topic.h"
-#include "server/broker/links/source/link_access.h"
+#include "server/broker/links/driver/source_notices.h"
 #include "server/coordinator/host/concurrently.h"
 #include "server/runtime/log.h"
 
@@ -59,6 +59,11 @@ Task<LinkReply> LinkDrivers::serve(LinkCall call) {
   if (!is_started_ || wakeups_.is_stopped()) co_return LinkError{"The broker is starting or stopping."};
   using Kind = PrivateCall::Kind;
   const Kind kind = find_link_call(call.verb).kind;
+  if (const auto driver = call.verb == "driver.findings" ? supervisor_.driver(call.link) : nullptr) {
+    const auto findings = co_await driver->findings();
+    co_return as_reply(findings);
+  }
+  if (kind == Kind::source) co_return co_await serve_as_source(context_, std::move(call));
   if (kind == Kind::driver) co_return serve_as_driver(call);
   if (kind == Kind::poll) co_return co_await polls_.serve(std::move(call));
   if (kind == Kind::list) co_return co_await list();
@@ -81,7 +86,6 @@ LinkReply LinkDrivers::serve_as_driver(const LinkCall& call) {
   if (call.verb == "driver.status") return to_link_json(driver->status(true));
   if (call.verb == "driver.summary") return to_link_json(driver->status(false));
   if (call.verb == "driver.report") return as_reply(driver->report());
-  if (call.verb == "driver.findings") return to_link_json(driver->findings());
   if (call.verb != "driver.poll") return LinkError{"This broker does not know the command.", true};
   auto report = from_link_json<ProxyPoll>(call.body);
   if (!report) return report.error();
@@ -93,8 +97,9 @@ Task<LinkReply> LinkDrivers::ask_driver(std::string link, std::string verb) {
   const NodeId driver = driver_of(*context_.image(), link);
   if (driver == kNoNode)
     co_return LinkError{"No broker drives the link, because " + link_topic_name(link) + " has no leader."};
+  const std::chrono::milliseconds timeout = verb == "driver.findings" ? SourceCluster::kTimeout : kDriverTimeout;
   LinkCall call{std::move(link), std::move(verb), {}};
-  co_return co_await context_.call(driver, std::move(call), kDriverTimeout);
+  co_return co_await context_.call(driver, std::move(call), timeout);
 }
 
 Task<void> LinkDrivers::complete_status(LinkStatus& status, bool lists_topics) {
@@ -134,6 +139,10 @@ Task<LinkReply> LinkDrivers::run_setup(LinkSetup& setup, const LinkCall& call) {
     const auto plan = co_await setup.reverse();
     co_return as_reply(plan);
   }
+  if (call.verb == "alter") {
+    const auto tried = co_await setup.try_settings();
+    co_return tried ? LinkReply() : LinkReply(tried.error());
+  }
   if (call.verb == "create") {
     const auto created = co_await setup.create();
     co_return as_reply(created);
@@ -151,8 +160,11 @@ Task<LinkReply> LinkDrivers::command(LinkCall call) {
   auto change = decide_link_command(find_link(*context_.image(), call.link), call, context_.shard().clock().wall_ms());
   if (!change) co_return change.error();
   if (*change && (*change)->settings) {
-    if (const auto allowed = check_link_access(context_.config(), *(*change)->settings); !allowed)
-      co_return allowed.error();
+    LinkDefinition altered = *from_link_json<LinkDefinition>(call.body);
+    altered.settings = *(*change)->settings;
+    call.body = to_link_json(altered);
+    const LinkReply tried = co_await set_up(call);
+    if (!tried) co_return tried;
   }
   if (*change) {
     const auto changed = co_await context_.change(std::move(**change));

@@ -17,6 +17,7 @@
 #include "server/broker/links/source/link_settings.h"
 #include "server/broker/links/state/state_check.h"
 #include "server/runtime/log.h"
+#include "server/runtime/pool.h"
 
 namespace muir::server {
 
@@ -37,9 +38,31 @@ void LinkSetup::abort() {
   if (const auto closing = source_) closing->close();
 }
 
+Task<LinkResult<>> LinkSetup::check_access() {
+  if (auto supported = check_links_level(*context_.image(), links_level_of(link_)); !supported) co_return supported;
+  const auto check = [this] { return check_link_access(context_.config(), link_.settings); };
+  co_return co_await context_.pool().run(check);
+}
+
+Task<LinkResult<>> LinkSetup::try_settings() {
+  const auto about_source = [](ConfigMap settings) {
+    std::erase_if(settings, [](const auto& one) { return !one.first.starts_with("source."); });
+    return settings;
+  };
+  auto done = co_await check_access();
+  if (!done || definition_.skips_check || about_source(link_.settings) == about_source(before_.settings))
+    co_return done;
+  link_.source_cluster_id = before_.source_cluster_id;
+  done = co_await connect();
+  if (done) co_return done;
+  co_return LinkError{
+      "The link keeps its settings, because the new ones fail (--no-check stores them anyway). " + done.error().message,
+      true};
+}
+
 Task<LinkResult<>> LinkSetup::connect() {
-  if (const auto valid = LinkSettings::read(link_.settings); !valid) co_return valid.error();
-  if (auto allowed = check_link_access(context_.config(), link_.settings); !allowed) co_return allowed;
+  const auto allowed = co_await check_access();
+  if (!allowed) co_return allowed;
   auto opened = co_await SourceCluster::open(context_.shard(), context_.pool(), link_);
   if (!opened) co_return opened.error();
   if (is_aborted_) co_return LinkError{"The broker is stopping."};
@@ -53,7 +76,7 @@ Task<LinkResult<LinkSetup::Findings>> LinkSetup::check() {
   const bool is_new = !definition_.settings.empty();
   if (!is_new) link_ = before_;
   if (!is_defined(link_)) co_return unknown_link(link_);
-  if (link_.phase >= LinkPhase::promoting) co_return wrong_phase(link_, "check");
+  if (link_.phase >= LinkPhase::promoting || is_in_drill(link_)) co_return wrong_phase(link_, "check");
   auto ready = co_await connect();
   if (ready && is_new) ready = co_await prepare_scope(context_, *source_, link_, true);
   if (ready && is_new) ready = co_await create_link_topic(context_, link_.name, true);
@@ -158,7 +181,7 @@ Task<LinkReply> hand_over_link(LinkContext& context, LinkCall call) {
   if (!wanted) co_return wanted.error();
   LinkRecord link = find_link(*context.image(), call.link);
   if (!is_defined(link)) co_return unknown_link(link);
-  if (!is_promoted_in(link.phase)) co_return wrong_phase(link, "reverse");
+  if (is_unfinished(link)) co_return wrong_phase(link, "reverse");
   if (wanted->cluster_id != link.source_cluster_id)
     co_return LinkError{fmt::format("The source of the link was the cluster {}. Create a new link for any other.",
                                     link.source_cluster_id),
@@ -178,7 +201,8 @@ Task<LinkReply> delete_link(LinkContext& context, LinkCall call) {
   if (!wanted) co_return wanted.error();
   LinkRecord link = find_link(*context.image(), call.link);
   if (!is_defined(link)) co_return unknown_link(link);
-  if (is_cancellable_in(link.phase) || link.phase == LinkPhase::promoting) co_return wrong_phase(link, "delete");
+  if (is_cancellable_in(link.phase) || link.phase == LinkPhase::promoting || is_in_drill(link))
+    co_return wrong_phase(link, "delete");
   if (!wanted->deletes_copies && !copies_of(*context.image(), link.name).empty())
     co_return LinkError{"The link has copies. Delete them with --with-copies, or keep them by `switch` or `failover`.",
                         true};

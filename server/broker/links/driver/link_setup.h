@@ -27,10 +27,14 @@ class LinkSetup {
   // Makes this cluster, a former source, the destination.  Can be repeated after any failure.
   Task<LinkResult<ReversalPlan>> reverse();
 
+  // Checks the new settings of an existing link, and reaches the source with them if they concern it.
+  Task<LinkResult<>> try_settings();
+
   // Fails the calls to the source.
   void abort();
 
  private:
+  Task<LinkResult<>> check_access();
   Task<LinkResult<>> connect();
   Task<LinkResult<>> store(LinkChange change);
   Task<LinkResult<LinkRecord>> ask_to_hand_over(bool is_confirmed);

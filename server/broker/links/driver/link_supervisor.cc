@@ -66,7 +66,7 @@ std::vector<std::shared_ptr<LinkDriver>> LinkSupervisor::drivers() const {
 
 bool LinkSupervisor::has_topic_work(const LinkRecord& link) const {
   if (find_link_topic(*context_.image(), link.name) != nullptr) return !is_defined(link);
-  return is_defined(link) && !is_promoted_in(link.phase);
+  return is_defined(link) && is_unfinished(link);
 }
 
 Task<void> LinkSupervisor::do_topic_work(std::string link) {

@@ -3,16 +3,19 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/broker/links/driver/lag_meter.h"
+#include <fmt/format.h>
+
 #include "server/broker/links/driver/producer_id_gap.h"
 #include "server/broker/links/import/state_import.h"
+#include "server/broker/links/mirror/mirror_pass.h"
 #include "server/runtime/log.h"
 #include "wire/base/task_group.h"
 
 namespace muir::server {
 namespace {
 
-constexpr const char* kSealDocument = "seal";
+constexpr std::int64_t kUnknownEnd = INT64_MAX / 2;  // It cuts no offset.
+constexpr std::size_t kUndoneNamedMax = 1'000;
 constexpr std::chrono::milliseconds kBrokerPatience{1'000};
 
 Task<void> await_broker(LinkContext& context, NodeId broker, LinkCall call) {
@@ -22,99 +25,257 @@ Task<void> await_broker(LinkContext& context, NodeId broker, LinkCall call) {
              field("error", reply.error().message));
 }
 
+std::string drill_of(const LinkRecord& link) { return is_in_drill(link) ? link.notes.at(kDrillNote) : ""; }
+const char* seal_document(const std::string& drill) { return drill.empty() ? "seal" : "drill"; }
+
+// Adds the partitions without a leader, with an unknown end.  Returns whether the survey is complete then.
+bool add_offline(const MetadataImage& image, const std::string& link, CopySurvey& survey) {
+  std::size_t count = 0;
+  for (const TopicCopy& copy : copies_of(image, link)) {
+    for (const auto& [index, partition] : image.topics.find(copy.topic_id)->partitions) {
+      ++count;
+      if (partition->has_leader()) continue;
+      survey.push_back({.topic_id = copy.topic_id,
+                        .partition = index.value,
+                        .leader_epoch = partition->leader_epoch.value,
+                        .end = kUnknownEnd,
+                        .has_enough_replicas = false});
+    }
+  }
+  return survey.size() == count;
+}
+
+LinkResult<> check_sealable(const MetadataImage& image, const LinkRecord& link, bool skips_offline,
+                            ClusterSurvey& survey) {
+  std::string why = survey.gap;
+  if (!why.empty() && skips_offline && add_offline(image, link.name, survey.partitions)) why.clear();
+  for (const SurveyedPartition& copy : survey.partitions) {
+    const bool is_in_sync = copy.is_settled && copy.high_watermark == copy.end;
+    if (why.empty() && !is_in_sync && (copy.has_enough_replicas || !skips_offline))
+      why = "The replicas of " + partition_name_in(image, copy) + " are not in sync.";
+  }
+  if (why.empty()) return {};
+  return LinkError{why};
+}
+
+std::vector<LinkRange> ends_of(const MetadataImage& image, const CopySurvey& copies) {
+  std::vector<LinkRange> ends;
+  for (const SurveyedPartition& copy : copies)
+    ends.push_back({topic_name_in(image, copy.topic_id), copy.partition, copy.end == kUnknownEnd ? -1 : copy.end,
+                    copy.source_end});
+  std::ranges::stable_sort(ends, {}, &LinkRange::topic);
+  return ends;
+}
+
+// The promotion has raised the epochs, so they tell the copied records from later ones.
+void complete_skipped(SurveyedPartition& sealed, const SurveyedPartition& now) {
+  const auto is_later = [&sealed](const SurveyedEpoch& one) { return one.epoch > sealed.leader_epoch; };
+  const auto first = std::ranges::find_if(now.epochs, is_later);
+  sealed.end = first == now.epochs.end() ? now.end : first->start;
+  for (const SurveyedProducer& producer : now.producers)
+    if (producer.open_from >= 0 && producer.open_from < sealed.end) sealed.producers.push_back(producer);
+}
+
 }  // namespace
 
-Task<LinkResult<>> Promotion::advance(LinkRecord link) {
-  SwitchNote note = switch_note_of(link);
-  const bool goes_on = co_await driven_.begin_step(link, boost::describe::enum_to_string(note.step, ""));
-  if (!goes_on) co_return LinkResult<>();
-  auto done = co_await driven_.state.freeze();
-  if (done) done = co_await run_step(link, note);
-  if (!done || !driven_.is_in(link)) co_return done;
-  if (note.step != PromotionStep::turn) {
-    note.step = static_cast<PromotionStep>(static_cast<int>(note.step) + 1);
-    co_return co_await driven_.context.change(phase_change(link, LinkPhase::promoting, note));
-  }
-  note.pause_ms = std::max<std::int64_t>(driven_.context.shard().clock().wall_ms() - note.held_since_ms, 0);
-  done = co_await driven_.context.change(phase_change(link, LinkPhase::promoted, note));
-  if (done) log_info("Promoted the copies of a link", field("link", link.name), field("pause_ms", note.pause_ms));
-  co_return done;
-}
-
 const LinkSeal* Promotion::seal() {
-  if (!seal_) {
-    auto stored = from_link_text<LinkSeal>(driven_.state.document(kSealDocument).value_or(""));
-    if (stored) seal_ = std::move(*stored);
-  }
-  return seal_ ? &*seal_ : nullptr;
+  const std::string drill = drill_of(driven_.record());
+  if (seal_ && seal_->drill == drill) return &*seal_;
+  auto stored = from_link_text<LinkSeal>(driven_.state.document(seal_document(drill)).value_or(""));
+  return stored && stored->drill == drill ? &seal_.emplace(std::move(*stored)) : nullptr;
 }
 
-Task<LinkResult<>> Promotion::run_step(const LinkRecord& link, const SwitchNote& note) {
-  // A seal is never replaced: an earlier driver may be about to record the next step.
-  if (seal() == nullptr) {
-    if (note.step > PromotionStep::transactions) co_return LinkError{"The topic of the link has lost records."};
-    const auto sealed = co_await seal_copies(link, note);
-    if (!sealed) co_return sealed;
-  }
-  StateImport import(driven_.context, link, driven_.state.state());
-  const bool is_failover = seal_->report.is_failover;
-  LinkResult<> done;
-  switch (note.step) {
-    case PromotionStep::seal:
-      break;
-    case PromotionStep::raise:
-      done = co_await raise_producer_ids(link, note);
-      if (done) done = co_await import.prepare();
-      if (done) done = co_await import.raise_coordinator_epochs(seal_->copies, is_failover);
-      break;
-    case PromotionStep::groups:
-      done = co_await import.import_groups(seal_->copies, is_failover);
-      break;
-    case PromotionStep::transactions:
-      done = co_await import.import_transactions(seal_->copies, is_failover);
-      break;
-    case PromotionStep::release:
-      done = co_await change_all_copies(driven_.context, link, &LinkChange::released_copies);
-      break;
-    case PromotionStep::markers:
-      done = co_await import.write_markers(seal_->copies, is_failover);
-      break;
-    case PromotionStep::turn:
+Task<LinkResult<>> Promotion::save(LinkSeal sealed) {
+  const auto saved = co_await driven_.state.save(seal_document(sealed.drill), to_link_text(sealed));
+  if (saved) seal_ = std::move(sealed);
+  co_return saved;
+}
+
+StateImport Promotion::import_of(const LinkRecord& link) const {
+  return {driven_.context,           link,
+          driven_.state.state(),     seal_->copies,
+          seal_->report.is_failover, seal_->report.transactional_ids};
+}
+
+Task<LinkResult<>> Promotion::run(SwitchTask task, LinkRecord link) {
+  const SwitchNote note = switch_note_of(link);
+  auto done = co_await driven_.state.freeze();
+  if (!done) co_return done;
+  auto step = StateImport::Step::markers;
+  switch (task) {
+    case SwitchTask::seal:
+      co_return co_await seal_copies(link, note);
+    case SwitchTask::release:
+      co_return co_await change_all_copies(driven_.context, link, &LinkChange::released_copies);
+    case SwitchTask::undo_restrictions:
+      co_return co_await undo(link, note);
+    case SwitchTask::await_brokers:
       co_await await_brokers();
+      co_return done;
+    case SwitchTask::take_back:
+      co_return co_await change_topics(driven_.context, link,
+                                       marked_topics(*driven_.context.image(), link.name, TopicMark::drill),
+                                       &LinkChange::returned_copies);
+    case SwitchTask::wipe:
+      co_return co_await wipe(link);
+    case SwitchTask::truncate:
+      co_return co_await truncate(link);
+    case SwitchTask::raise:
+      done = co_await raise_producer_ids(link, note);
+      step = StateImport::Step::coordinator_epochs;
+      break;
+    case SwitchTask::import_groups:
+      step = StateImport::Step::groups;
+      break;
+    case SwitchTask::import_transactions:
+      step = StateImport::Step::transactions;
+      break;
+    default:
       break;
   }
+  StateImport import = import_of(link);
+  if (done) done = co_await import.run(step, note.options.skips_offline);
   co_return done;
 }
 
+// A seal is never replaced: an earlier driver may be about to record the next step.
 Task<LinkResult<>> Promotion::seal_copies(const LinkRecord& link, const SwitchNote& note) {
+  if (seal() != nullptr) co_return LinkResult<>();
+  if (note.step > PromotionStep::transactions) co_return LinkError{"The topic of the link has lost records."};
   SurveyOptions options;
   options.lists_producers = true;
-  ClusterSurvey survey = co_await survey_cluster(driven_.context, link.name, options);
-  if (!survey.gap.empty()) co_return LinkError{survey.gap};
   const MetadataImagePtr image = driven_.context.image();
-  std::vector<LinkRange> ends;
-  for (SurveyedPartition& copy : survey.partitions) {
-    if (!copy.is_settled || copy.high_watermark != copy.end)
-      co_return LinkError{"The replicas of " + partition_name_in(*image, copy) + " are not in sync."};
-    ends.push_back({topic_name_in(*image, copy.topic_id), copy.partition, copy.end, copy.source_end});
-    copy.problem.clear();
-  }
+  ClusterSurvey survey = co_await survey_cluster(driven_.context, link.name, options);
+  if (auto sealable = check_sealable(*image, link, note.options.skips_offline, survey); !sealable) co_return sealable;
+
   // A copy may have lost records since it was frozen.  Then no open transaction can be trusted.
   const bool is_failover = note.is_failover || sum_of_ends(survey.partitions) != note.drained_offsets;
   if (is_failover && !note.is_failover)
     log_warn("The copies changed during the commit of a switch: open transactions are aborted",
              field("link", link.name));
-  LinkSeal sealed;
-  sealed.copies = std::move(survey.partitions);
+  StateImport import(driven_.context, link, driven_.state.state(), survey.partitions, is_failover);
+  const auto inferred = co_await import.infer_ids(note.used_ids);
+  if (!inferred) co_return inferred.error();
+
+  LinkSeal sealed{std::move(survey.partitions), {}, import.report(), drill_of(link)};
   for (const TopicCopy& copy : copies_of(*image, link.name)) sealed.source_topics[copy.source_topic] = copy.topic_id;
-  sealed.report = StateImport(driven_.context, link, driven_.state.state()).report(sealed.copies, is_failover);
-  sealed.report.is_failover = is_failover;
-  sealed.report.may_lack_state = note.is_failover && !link.notes.contains(kReadOnceNote);
-  sealed.report.ends = std::move(ends);
-  std::ranges::stable_sort(sealed.report.ends, {}, &LinkRange::topic);
-  const auto saved = co_await driven_.state.save(kSealDocument, to_link_text(sealed));
-  if (saved) seal_ = std::move(sealed);
-  co_return saved;
+  PromotionReport& report = sealed.report;
+  report.is_drill = is_in_drill(link);
+  report.may_lack_state = note.is_failover && !link.notes.contains(kReadOnceNote);
+  report.ends = ends_of(*image, sealed.copies);
+  if (note.is_failover) report.warnings = note_of<LinkGaps>(link, LinkGaps::kNote).problems;
+  for (SurveyedPartition& copy : sealed.copies) {
+    if (copy.end == kUnknownEnd)
+      report.warnings.push_back(partition_name_in(*image, copy) +
+                                " was offline, so the offsets of its groups were not cut.");
+    if (copy.is_lost_at_source)
+      report.warnings.push_back(partition_name_in(*image, copy) +
+                                " has nothing that the source got after it had lost records.");
+    copy.problem.clear();
+  }
+  for (const Restriction& one : driven_.recent_restrictions(link, note.held_since_ms)) {
+    if (note.is_failover && !report.is_drill && report.warnings.size() < kUndoneNamedMax)
+      report.warnings.push_back(fmt::format("The failover has undone {}.", one.text));
+  }
+  co_return co_await save(std::move(sealed));
+}
+
+Task<LinkResult<>> Promotion::finish_skipped(LinkRecord link) {
+  if (seal() == nullptr || seal_->source_topics.empty()) co_return LinkResult<>();
+  LinkSeal sealed = *seal_;
+  SurveyOptions options;
+  options.lists_producers = true;
+  for (const auto& [name, id] : sealed.source_topics) options.topics.push_back(id);
+  const ClusterSurvey survey = co_await survey_cluster(driven_.context, link.name, options);
+  const MetadataImagePtr image = driven_.context.image();
+  const auto place_of = [](const SurveyedPartition& one) { return std::pair(one.topic_id, one.partition); };
+  std::string waiting = survey.gap;
+  bool has_changed = false;
+  for (SurveyedPartition& copy : sealed.copies) {
+    const auto now = std::ranges::equal_range(survey.partitions, place_of(copy), {}, place_of);
+    if (now.empty() || copy.has_enough_replicas) continue;
+    if (!now.front().has_enough_replicas) {
+      waiting = partition_name_in(*image, copy) + " has too few replicas in sync.";
+      continue;
+    }
+    if (copy.end == kUnknownEnd) complete_skipped(copy, now.front());
+    has_changed = copy.has_enough_replicas = true;
+  }
+  StateImport import(driven_.context, link, driven_.state.state(), sealed.copies, sealed.report.is_failover,
+                     sealed.report.transactional_ids);
+  LinkResult<> done;
+  if (has_changed) {
+    sealed.report.ends = ends_of(*image, sealed.copies);
+    sealed.report.transactions = import.report().transactions;
+    done = co_await save(std::move(sealed));
+  }
+  if (done) done = co_await import.run(StateImport::Step::late_markers, !waiting.empty());
+  if (done && !waiting.empty())
+    done = LinkError{waiting + " Keep the link until it has ended the open transactions there."};
+  co_return done;
+}
+
+// The pass never calls its source, so it needs none of the login.
+Task<LinkResult<>> Promotion::undo(const LinkRecord& link, const SwitchNote& note) {
+  const Restrictions recent = driven_.recent_restrictions(link, note.held_since_ms);
+  if (recent.empty()) co_return LinkResult<>();
+  LinkRecord plain = link;
+  std::erase_if(plain.settings, [](const auto& one) { return one.first.starts_with("source.s"); });
+  const auto source = co_await SourceCluster::open(driven_.context.shard(), driven_.context.pool(), plain);
+  if (!source) co_return source.error();
+  MirrorPass pass(driven_.context, **source, link, false);
+  pass.settings = (*source)->settings();
+  co_return co_await undo_restrictions(pass, recent);
+}
+
+// Only the promotion knows the transactional ids that a link has inferred.
+Task<LinkResult<>> Promotion::wipe(const LinkRecord& link) {
+  TransactionalIds ids;
+  if (is_in_drill(link)) {
+    if (seal() == nullptr) co_return LinkResult<>();
+    ids = seal_->report.transactional_ids;
+  } else if (LinkNames(link, driven_.source->settings()).infers_transactional_ids()) {
+    const LinkCall call{link.name, "report", {}};
+    const LinkReply reply = co_await driven_.source->call_link(call);
+    PromotionReport report;
+    if (!reply && !reply.error().is_final) co_return reply.error();
+    if (reply && read_link_json(*reply, report)) ids = report.transactional_ids;
+  }
+  SurveyOptions options;
+  options.lists_producers = true;
+  ClusterSurvey survey;
+  if (ids || is_in_drill(link)) survey = co_await survey_cluster(driven_.context, link.name, options);
+  if (!survey.gap.empty()) co_return LinkError{survey.gap};
+  StateImport import(driven_.context, link, driven_.state.state(), survey.partitions, true, ids);
+  co_return co_await import.wipe();
+}
+
+// Without a seal, the drill has released nothing.
+Task<LinkResult<>> Promotion::truncate(const LinkRecord& link) {
+  if (seal() == nullptr) co_return LinkResult<>();
+  SurveyOptions options;
+  options.phase_version = link.phase_version;
+  const MetadataImagePtr began = driven_.context.image();
+  for (const SurveyedPartition& copy : seal_->copies)
+    options.ends.push_back({copy.topic_id, copy.partition, copy.end, copy.leader_epoch});
+  const ClusterSurvey survey = co_await survey_cluster(driven_.context, link.name, options);
+  const MetadataImagePtr image = driven_.context.image();
+  const bool skips_offline = switch_note_of(link).options.skips_offline;
+  bool is_settled = survey.gap.empty();
+  for (const SurveyedPartition& copy : survey.partitions) {
+    const PartitionRegistration& partition = *image->topics.find(copy.topic_id, PartitionId{copy.partition});
+    const PartitionRegistration& before = *began->topics.find(copy.topic_id, PartitionId{copy.partition});
+    if (partition.isr.size() < partition.replicas.size() && !skips_offline) {
+      co_return LinkError{
+          fmt::format("A replica of {} is not in sync, and could return with records of the drill. If its "
+                      "disk is lost, repeat the command with --skip-offline.",
+                      partition_name_in(*image, copy))};
+    }
+    is_settled = is_settled && copy.is_settled && partition.partition_epoch == before.partition_epoch;
+  }
+  if (!is_settled) co_return LinkError{"Not all replicas have discarded the records of the drill yet."};
+  co_return co_await change_topics(driven_.context, link, marked_topics(*image, link.name, TopicMark::drill),
+                                   &LinkChange::truncated_copies);
 }
 
 Task<LinkResult<>> Promotion::raise_producer_ids(const LinkRecord& link, const SwitchNote& note) {
@@ -144,42 +305,26 @@ Task<void> Promotion::await_brokers() {
   co_await calls.close();
 }
 
-// The source aborts its side of each transaction that was open, with one marker in each of its partitions.
-Task<LinkResult<std::int64_t>> Promotion::count_late_records() {
-  std::int64_t late = 0;
-  if (seal() == nullptr || seal_->source_topics.empty()) co_return late;
-  std::vector<std::string> topics;
-  std::map<Uuid, std::string> names;
-  for (const auto& [name, id] : seal_->source_topics) {
-    topics.push_back(name);
-    names[id] = name;
-  }
-  const auto ends = co_await driven_.source->ends(std::move(topics));
-  if (!ends) co_return ends.error();
-  const auto open_ids = static_cast<std::int64_t>(driven_.state.state().open_transaction_count());
-  for (const SurveyedPartition& copy : seal_->copies) {
-    const auto end = ends->find({names[copy.topic_id], copy.partition});
-    if (end == ends->end() || end->second.offset <= copy.end) continue;
-    const std::int64_t open_here =
-        std::ranges::count_if(copy.producers, [](const auto& one) { return one.open_from >= 0; });
-    late = bounded_sum(late, end->second.offset - copy.end - std::max(open_ids, open_here));
-  }
-  co_return late;
+Task<LinkResult<>> change_all_copies(LinkContext& context, LinkRecord link, std::vector<Uuid> LinkChange::* field) {
+  std::vector<Uuid> ids;
+  for (const TopicCopy& copy : copies_of(*context.image(), link.name)) ids.push_back(copy.topic_id);
+  return change_topics(context, std::move(link), std::move(ids), field);
 }
 
-Task<LinkResult<>> change_all_copies(LinkContext& context, LinkRecord link, std::vector<Uuid> LinkChange::* field) {
+Task<LinkResult<>> change_topics(LinkContext& context, LinkRecord link, std::vector<Uuid> ids,
+                                 std::vector<Uuid> LinkChange::* field) {
   const MetadataImagePtr image = context.image();
   std::vector<LinkChange> changes;
   std::size_t partitions = 0;
-  for (const TopicCopy& copy : copies_of(*image, link.name)) {
-    const TopicImage* const topic = image->topics.find(copy.topic_id);
+  for (const Uuid& id : ids) {
+    const TopicImage* const topic = image->topics.find(id);
     const std::size_t count = topic == nullptr ? 0 : topic->partitions.size();
     if (changes.empty() || (changes.back().*field).size() == LinkChange::kTopicsMax ||
         partitions + count > LinkChange::kPartitionsMax) {
       changes.push_back(change_in_phase(link));
       partitions = 0;
     }
-    (changes.back().*field).push_back(copy.topic_id);
+    (changes.back().*field).push_back(id);
     partitions += count;
   }
   for (LinkChange& change : changes) {

@@ -5,9 +5,11 @@
 #include <optional>
 #include <string>
 
-#include "server/broker/links/driver/cluster_survey.h"
 #include "server/broker/links/driver/driven_link.h"
+#include "server/broker/links/driver/switch_machine.h"
 #include "server/broker/links/driver/switch_note.h"
+#include "server/broker/links/import/state_import.h"
+#include "server/broker/links/source/cluster_survey.h"
 
 namespace muir::server {
 
@@ -17,28 +19,33 @@ struct LinkSeal {
   CopySurvey copies;
   std::map<std::string, Uuid> source_topics;
   PromotionReport report;
+  std::string drill;  // The note of the drill, if it is one.
 };
-BOOST_DESCRIBE_STRUCT(LinkSeal, (), (copies, source_topics, report))
+BOOST_DESCRIBE_STRUCT(LinkSeal, (), (copies, source_topics, report, drill))
 
-// Carries out a committed switch or failover.  Each step can be repeated, also by another broker.
+// Carries out the tasks that change the copies and the coordinators.  Each can be repeated, also by another broker.
 // Owner: the link's driver.
 class Promotion {
  public:
   explicit Promotion(DrivenLink& driven) : driven_(driven) {}
 
-  // Runs the current step of a link in the phase `promoting`, and records the next one.
-  Task<LinkResult<>> advance(LinkRecord link);
+  Task<LinkResult<>> run(SwitchTask task, LinkRecord link);
 
-  // Returns null before the first step has ended.
+  // Returns null before the copies are sealed.
   const LinkSeal* seal();
 
-  // Returns how many records the source has got since the switch.
-  Task<LinkResult<std::int64_t>> count_late_records();
+  // After a promotion that has skipped partitions: finds their ends, and ends their transactions.  Fails until all have
+  // returned.
+  Task<LinkResult<>> finish_skipped(LinkRecord link);
 
  private:
-  Task<LinkResult<>> run_step(const LinkRecord& link, const SwitchNote& note);
+  StateImport import_of(const LinkRecord& link) const;
+  Task<LinkResult<>> save(LinkSeal sealed);
   Task<LinkResult<>> seal_copies(const LinkRecord& link, const SwitchNote& note);
   Task<LinkResult<>> raise_producer_ids(const LinkRecord& link, const SwitchNote& note);
+  Task<LinkResult<>> undo(const LinkRecord& link, const SwitchNote& note);
+  Task<LinkResult<>> wipe(const LinkRecord& link);
+  Task<LinkResult<>> truncate(const LinkRecord& link);
   Task<void> await_brokers();
 
   DrivenLink& driven_;
@@ -47,5 +54,9 @@ class Promotion {
 
 // Puts all copies of a link into the list `field` of as many changes as they need, and makes these.
 Task<LinkResult<>> change_all_copies(LinkContext& context, LinkRecord link, std::vector<Uuid> LinkChange::* field);
+
+// The same for any topics.
+Task<LinkResult<>> change_topics(LinkContext& context, LinkRecord link, std::vector<Uuid> ids,
+                                 std::vector<Uuid> LinkChange::* field);
 
 }  // namespace muir::server

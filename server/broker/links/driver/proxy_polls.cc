@@ -63,7 +63,10 @@ Task<LinkReply> ProxyPolls::serve(LinkCall call) {
     co_await wakeups_.wait(deadline - clock.now());
   if (wakeups_.is_stopped()) co_return LinkError{"The broker is stopping."};
   const LinkRecord link = record();
-  co_return to_link_json(ProxyOrder{link.phase, link.version, link.phase_version, link.generation});
+  const bool is_source = link.phase == LinkPhase::none || link.phase == LinkPhase::reversed;
+  co_return to_link_json(ProxyOrder{is_in_drill(link) ? LinkPhase::copying : link.phase, link.version,
+                                    link.phase_version, link.generation,
+                                    is_source && link.notes.contains(kStandbyNote)});
 }
 
 // The next poll repeats a report that is lost.

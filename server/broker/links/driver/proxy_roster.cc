@@ -1,5 +1,6 @@
 #include "server/broker/links/driver/proxy_roster.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -18,7 +19,9 @@ void ProxyRoster::add(const LinkRecord& link, ProxyPoll report, Instant now) {
   if (!is_registered(link, report)) return;
   Heard& heard = heard_[report.id];
   heard.at = now;
-  if (heard.report.id.empty() || report.applied >= heard.report.applied) heard.report = std::move(report);
+  if (!heard.report.id.empty() && report.applied < heard.report.applied) return;
+  if (!report.uses) report.uses = std::move(heard.report.uses);
+  heard.report = std::move(report);
 }
 
 const ProxyRoster::Heard* ProxyRoster::find(const LinkRecord& link, const std::string& id) const {
@@ -55,6 +58,11 @@ std::vector<LinkFinding> ProxyRoster::findings(const LinkRecord& link) const {
   for (const auto& [id, heard] : heard_) {
     if (!is_registered(link, heard.report)) continue;
     if (!heard.report.problem.empty()) findings.push_back({LinkSeverity::error, "proxy", id, heard.report.problem});
+    if (!heard.report.knows_clients) {
+      findings.push_back(
+          {LinkSeverity::warning, "clients-unchecked", id,
+           "This proxy is of an earlier release, or has too many clients, so not all of them are checked."});
+    }
     for (const std::string& client : heard.report.old_clients) {
       findings.push_back({LinkSeverity::warning, "old-client", client,
                           "This client uses an API version that Kafka 4 has removed. Upgrade it before the switch."});
@@ -63,20 +71,25 @@ std::vector<LinkFinding> ProxyRoster::findings(const LinkRecord& link) const {
   return findings;
 }
 
-std::set<std::int64_t> ProxyRoster::producer_ids(const LinkRecord& link) const {
-  std::set<std::int64_t> ids;
-  for (const auto& [id, heard] : heard_) {
-    if (is_registered(link, heard.report))
-      ids.insert(heard.report.producer_ids.begin(), heard.report.producer_ids.end());
-  }
-  return ids;
+std::vector<const ProxyPoll*> ProxyRoster::reports(const LinkRecord& link) const {
+  std::vector<const ProxyPoll*> all;
+  for (const auto& [id, heard] : heard_)
+    if (is_registered(link, heard.report)) all.push_back(&heard.report);
+  return all;
 }
 
-std::vector<std::string> ProxyRoster::addresses() const {
-  std::vector<std::string> all;
-  for (const auto& [id, heard] : heard_)
-    all.insert(all.end(), heard.report.addresses.begin(), heard.report.addresses.end());
-  return all;
+bool ProxyRoster::knows_clients(const LinkRecord& link) const {
+  return std::ranges::all_of(link.proxies, [&](const auto& proxy) {
+    const Heard* const heard = find(link, proxy.first);
+    return heard != nullptr && heard->report.knows_clients && heard->report.uses;
+  });
+}
+
+bool ProxyRoster::has_heard_all_since(const LinkRecord& link, Instant time) const {
+  return std::ranges::all_of(link.proxies, [&](const auto& proxy) {
+    const Heard* const heard = find(link, proxy.first);
+    return heard != nullptr && heard->at > time;
+  });
 }
 
 }  // namespace muir::server

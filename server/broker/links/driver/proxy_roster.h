@@ -22,8 +22,10 @@ class ProxyRoster {
 
   std::vector<ProxyStatus> statuses(const LinkRecord& link, Instant now) const;
   std::vector<LinkFinding> findings(const LinkRecord& link) const;
-  std::set<std::int64_t> producer_ids(const LinkRecord& link) const;
-  std::vector<std::string> addresses() const;
+  std::vector<const ProxyPoll*> reports(const LinkRecord& link) const;
+  // Returns whether each registered proxy has listed all that its clients use.
+  bool knows_clients(const LinkRecord& link) const;
+  bool has_heard_all_since(const LinkRecord& link, Instant time) const;
 
  private:
   struct Heard {

@@ -4,7 +4,7 @@
 #include <map>
 #include <utility>
 
-#include "server/broker/links/driver/cluster_survey.h"
+#include "server/broker/links/source/cluster_survey.h"
 #include "server/broker/links/source/link_names.h"
 #include "server/coordinator/host/concurrently.h"
 

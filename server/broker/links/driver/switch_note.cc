@@ -17,12 +17,7 @@ std::string storable_reason(std::string_view reason) {
 
 }  // namespace
 
-SwitchNote switch_note_of(const LinkRecord& link) {
-  const auto found = link.notes.find(kSwitchNote);
-  if (found == link.notes.end()) return {};
-  const auto note = from_link_text<SwitchNote>(found->second);
-  return note ? *note : SwitchNote();
-}
+SwitchNote switch_note_of(const LinkRecord& link) { return note_of<SwitchNote>(link, kSwitchNote); }
 
 LinkChange phase_change(const LinkRecord& link, LinkPhase phase, const SwitchNote& note) {
   LinkChange change = change_in_phase(link);

@@ -7,14 +7,12 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
+#include "server/broker/links/context/adoption.h"
 #include "server/metadata/links/link_change.h"
 #include "server/metadata/links/link_json.h"
 #include "server/metadata/links/link_messages.h"
 
 namespace muir::server {
-
-// A link has this note once it has read all topics, groups and transactions of its source.
-inline constexpr std::string_view kReadOnceNote = "read-once";
 
 // The steps after the commit, in their order.
 enum class PromotionStep : std::uint8_t { seal, raise, groups, transactions, release, markers, turn };
@@ -30,10 +28,21 @@ struct SwitchNote {
   std::int64_t source_producer_id = -1;  // A recent one.
   std::int64_t held_since_ms = -1;
   std::int64_t pause_ms = -1;
+  bool closes_source = false;
+  std::optional<std::set<std::string>> used_ids;  // The transactional ids that the proxies have seen, if they know all.
 };
 BOOST_DESCRIBE_STRUCT(SwitchNote, (),
                       (options, cancellation, step, is_failover, drained_offsets, source_producer_id, held_since_ms,
-                       pause_ms))
+                       pause_ms, closes_source, used_ids))
+
+// What the link's last pass has failed to copy.  It is a note, so that the report of a failover has it.
+struct LinkGaps {
+  static constexpr const char* kNote = "gaps";
+
+  std::vector<std::string> problems;
+  std::int64_t since_ms = -1;
+};
+BOOST_DESCRIBE_STRUCT(LinkGaps, (), (problems, since_ms))
 
 template <class T>
 std::string to_link_text(const T& value) {
@@ -50,9 +59,17 @@ LinkResult<T> from_link_text(std::string_view text) {
   return from_link_json<T>(json);
 }
 
+// Returns the default if the note is missing.
+template <class T>
+T note_of(const LinkRecord& link, std::string_view key) {
+  const auto found = link.notes.find(key);
+  const auto note = from_link_text<T>(found == link.notes.end() ? "{}" : found->second);
+  return note ? *note : T();
+}
+
 SwitchNote switch_note_of(const LinkRecord& link);
 
-// The same, for the change that begins another phase.
+// Returns the change that begins another phase.
 LinkChange phase_change(const LinkRecord& link, LinkPhase phase, const SwitchNote& note);
 
 // Returns the change that ends a switch before its commit.

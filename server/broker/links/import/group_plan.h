@@ -14,6 +14,7 @@ struct PlannedGroup {
   std::map<SharePartitionKey, StoredShareState> shares;
   bool is_share_group = false;  // plan_group() sets these two.
   std::vector<CutOffset> cuts;
+  bool shares_other_topic = false;  // It has share state in a topic that another link has moved here.
 };
 
 // Turns a group of the source into the one to import.  Pure.

@@ -24,13 +24,14 @@ void import_any_group(ByteView input) {
   const GroupSettings settings;
   const auto machine = make_group_machine(settings, kCluster);
   Effects effects;
+  const TopicTest is_copy = [](std::string_view) { return true; };
   import_group(*machine, *from_link_json<ImportEntry>(to_link_json(plan_group(source, copies, transactions).entry)),
-               false, effects);
+               false, is_copy, effects);
   for (const CoordinatorRecord& record : effects.records)
     CHECK(machine->replay({Offset{0}, kNoProducerId, record.key, ByteView(*record.value)}, false));
   machine->imported("", Moment{});
   Effects removal;
-  wipe_group(*machine, "", removal);
+  wipe_group(*machine, "", is_copy, false, removal);
   removal.accept();
   testing::replay_own_records(*machine, removal.records);
 }

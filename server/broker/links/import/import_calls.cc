@@ -24,6 +24,7 @@ std::int32_t coordinator_partition_in(const TopicImage& topic, std::string_view 
 ImportCalls::ImportCalls(LinkContext& context, const LinkRecord& link, std::string_view verb, ImportCall common)
     : context_(context), link_(link), verb_(verb), common_(std::move(common)) {
   common_.phase_version = link.phase_version;
+  common_.prefix = link.prefix;
 }
 
 ImportPart& ImportCalls::part_with_room(const Uuid& topic_id, std::int32_t partition, std::size_t bytes) {

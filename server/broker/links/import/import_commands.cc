@@ -27,23 +27,24 @@ void fail_waiting_members(ClassicGroup& group, Effects& effects) {
 }
 
 void remove_other_offsets(const CommittedOffsets& offsets, const ImportEntry& entry, RecordKeys kept,
-                          Effects& effects) {
+                          const TopicTest& is_copy, Effects& effects) {
   if (const OffsetTable::Topics* const topics = offsets.stable().topics_of(entry.id)) {
     for (const auto& [topic, partitions] : *topics) {
+      if (!is_copy(topic)) continue;
       for (const auto& [partition, offset] : partitions)
         remove_unless_in(kept, offset_commit_tombstone(entry.id, topic, partition), effects);
     }
   }
   for (const ImportedOffsets& pending : entry.pending) add_record_keys(pending.records, kept);
   for (const auto& [topic, partition] : offsets.pending_of(entry.id))
-    remove_unless_in(kept, offset_commit_tombstone(entry.id, topic, partition), effects);
+    if (is_copy(topic)) remove_unless_in(kept, offset_commit_tombstone(entry.id, topic, partition), effects);
 }
 
 // Adds the tombstones of the keys that the group has here and not in `entry`.
-void remove_other_keys(GroupMachine& machine, const ImportEntry& entry, Effects& effects) {
+void remove_other_keys(GroupMachine& machine, const ImportEntry& entry, const TopicTest& is_copy, Effects& effects) {
   RecordKeys kept;
   add_record_keys(entry.records, kept);
-  if (entry.is_last) remove_other_offsets(machine.offsets(), entry, kept, effects);
+  if (entry.is_last) remove_other_offsets(machine.offsets(), entry, kept, is_copy, effects);
   if (const GroupKind* const kind = machine.kind_of(entry.id)) {
     Effects removal;
     kind->add_tombstones(entry.id, removal);
@@ -72,13 +73,14 @@ bool has_members(const GroupMachine& machine, std::string_view group_id) {
   return classic != nullptr && !classic->members().empty();
 }
 
-bool import_group(GroupMachine& machine, const ImportEntry& entry, bool spares_members, Effects& effects) {
+bool import_group(GroupMachine& machine, const ImportEntry& entry, bool spares_members, const TopicTest& is_copy,
+                  Effects& effects) {
   const bool stays = spares_members && has_members(machine, entry.id);
   effects.is_atomic = false;
   effects.imported_ids.push_back(entry.id);
   if (ClassicGroup* const classic = stays ? nullptr : machine.groups().find(entry.id))
     effects.if_accepted.emplace_back([classic](Effects& accepted) { fail_waiting_members(*classic, accepted); });
-  if (!stays && entry.is_first && machine.type_of(entry.id)) remove_other_keys(machine, entry, effects);
+  if (!stays && entry.is_first && machine.type_of(entry.id)) remove_other_keys(machine, entry, is_copy, effects);
   for (const CoordinatorRecord& record : entry.records) {
     const auto parsed = parse_group_record(record.key, ByteView(*record.value));
     if (!parsed) continue;
@@ -88,8 +90,20 @@ bool import_group(GroupMachine& machine, const ImportEntry& entry, bool spares_m
   return !stays;
 }
 
-void wipe_group(GroupMachine& machine, std::string_view group_id, Effects& effects) {
-  import_group(machine, {.id = std::string(group_id)}, false, effects);
+void wipe_group(GroupMachine& machine, std::string_view group_id, const TopicTest& is_copy, bool needs_offsets,
+                Effects& effects) {
+  const ImportEntry nothing{.id = std::string(group_id)};
+  bool has_own = false, has_other = false;
+  if (const OffsetTable::Topics* const topics = machine.offsets().stable().topics_of(nothing.id))
+    for (const auto& [topic, partitions] : *topics) (is_copy(topic) ? has_own : has_other) = true;
+  for (const auto& [topic, partition] : machine.offsets().pending_of(nothing.id))
+    (is_copy(topic) ? has_own : has_other) = true;
+  if (has_other) {
+    effects.is_atomic = false;
+    remove_other_offsets(machine.offsets(), nothing, {}, is_copy, effects);
+  } else if (has_own || !needs_offsets) {
+    import_group(machine, nothing, false, is_copy, effects);
+  }
 }
 
 void import_share_states(const ShareStateMachine& machine, const ImportEntry& entry, Effects& effects) {

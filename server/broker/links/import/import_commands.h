@@ -14,12 +14,18 @@ namespace muir::server {
 
 bool has_members(const GroupMachine& machine, std::string_view group_id);
 
-// Replaces the group, and returns true.  The caller then writes the pending offsets.  With `spares_members`, a group
-// that has members here stays, and only gets the offsets that it lacks.
-bool import_group(GroupMachine& machine, const ImportEntry& entry, bool spares_members, Effects& effects);
+using TopicTest = std::function<bool(std::string_view topic)>;
 
-// Removes a group with its members, offsets and pending offsets.
-void wipe_group(GroupMachine& machine, std::string_view group_id, Effects& effects);
+// Replaces the group, except for its offsets in topics that are no copies, and returns true.  The caller then writes
+// the pending offsets.  With `spares_members`, a group that has members here stays, and only gets the offsets that it
+// lacks.
+bool import_group(GroupMachine& machine, const ImportEntry& entry, bool spares_members, const TopicTest& is_copy,
+                  Effects& effects);
+
+// Removes a group with its members, offsets and pending offsets.  One that has offsets in other topics loses only those
+// in copies.  With `needs_offsets`, a group without any stays.
+void wipe_group(GroupMachine& machine, std::string_view group_id, const TopicTest& is_copy, bool needs_offsets,
+                Effects& effects);
 
 // Replaces the share states of a group.
 void import_share_states(const ShareStateMachine& machine, const ImportEntry& entry, Effects& effects);

@@ -20,7 +20,7 @@ class ImportCommands : public ::testing::Test {
 
   void put_group(const ImportEntry& entry) {
     Effects effects;
-    import_group(groups, entry, false, effects);
+    import_group(groups, entry, false, [](std::string_view topic) { return topic != "other"; }, effects);
     replay(effects.records);
   }
 

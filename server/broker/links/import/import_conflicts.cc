@@ -37,6 +37,8 @@ class ConflictCheck {
     if (used_groups_.contains(id))
       note("Stop the clients of these groups at the destination, or exclude the groups", id);
     count(StateTopicKind::groups, *topics_.offsets, coordinator_partition_in(*topics_.offsets, id), group.entry);
+    if (group.shares_other_topic)
+      note("These share groups would lose their state in the topics of another link. Exclude them", id);
     if (group.shares.empty()) return;
     std::int32_t partition = 0;
     for (const ImportEntry& entry : share_entries_of(group, *topics_.shares))

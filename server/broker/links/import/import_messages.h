@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,6 +19,7 @@ inline constexpr std::string_view kImportDescribe = "import.describe";  // Retur
 inline constexpr std::string_view kImportWrite = "import.write";        // Writes entries to an internal topic.
 inline constexpr std::string_view kImportReset = "import.reset";        // Lowers epochs in __consumer_offsets.
 inline constexpr std::string_view kImportMark = "import.mark";          // Ends open transactions.
+inline constexpr std::string_view kImportFinish = "import.finish";      // The same after the promotion.
 inline constexpr std::string_view kImportWipe = "import.wipe";          // Removes the state of the link's scope.
 
 inline constexpr std::size_t kImportEntryBytesMax = 4 << 20;
@@ -77,9 +79,12 @@ struct ImportCall {
   std::int64_t phase_version = -1;  // It also identifies the phase.
   bool is_failover = false;
   std::vector<ImportPart> parts;
-  std::vector<ImportedProducer> producers;  // For `import.reset`.
+  std::vector<ImportedProducer> producers;  // For `import.reset` and `import.wipe`.
+  std::string prefix;                       // For a link of all tenants: the call is about this one.
+  // `import.wipe` removes only these ids, those of `producers`, and those with a transaction in a copy.
+  std::optional<std::set<std::string>> ids;
 };
-BOOST_DESCRIBE_STRUCT(ImportCall, (), (phase_version, is_failover, parts, producers))
+BOOST_DESCRIBE_STRUCT(ImportCall, (), (phase_version, is_failover, parts, producers, prefix, ids))
 
 // A response is a list of these, one for each part.
 struct ImportReply {

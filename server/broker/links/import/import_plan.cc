@@ -36,20 +36,20 @@ CoordinatorTopics::CoordinatorTopics(MetadataImagePtr from)
       transactions(image->topics.find(kTransactionStateTopic.view())),
       shares(image->topics.find(StoredTopicView(kShareStateTopic))) {}
 
-ImportPlan::ImportPlan(const LinkContext& context, const LinkRecord& link, const LinkedState& state,
-                       const CopySurvey& survey, bool is_failover)
+ImportPlan::ImportPlan(const LinkContext& context, const LinkedState& state, const ImportScope& scope)
     : state_(state),
+      scope_(scope),
       topics_(context.image()),
-      copies_(survey, surveyed_topic_names(*topics_.image, survey)),
-      transactions_(copies_, {.is_failover = is_failover,
+      copies_(scope.survey, surveyed_topic_names(*topics_.image, scope.survey)),
+      transactions_(copies_, {.is_failover = scope.is_failover,
                               .has_groups = state.group_count() > 0,
                               .offsets_partitions =
                                   topics_.offsets ? static_cast<std::int32_t>(topics_.offsets->partitions.size()) : 0,
-                              .coordinator_epoch_max = coordinator_epoch_max_of(link),
+                              .coordinator_epoch_max = coordinator_epoch_max_of(scope.link),
                               .now_ms = context.shard().clock().wall_ms(),
                               .verifies_partitions = context.config().transaction_partition_verification_enable}) {
-  if (const auto settings = LinkSettings::read(link.settings)) names_ = LinkNames(link, *settings);
-  for (const LinkedTransaction& one : state.transactions()) transactions_.add(one.id, one.metadata, one.is_incomplete);
+  for (const LinkedTransaction& one : state.transactions())
+    if (scope.has_transactional_id(one.id)) transactions_.add(one.id, one.metadata, one.is_incomplete);
   transactions_.add_unknown_producers();
 }
 
@@ -60,18 +60,33 @@ std::optional<PlannedGroup> ImportPlan::next_group() {
     for (LinkedSharePartition& one : state_.share_partitions())
       groups[one.key.group_id].shares[one.key] = std::move(one.stored);
     // The filter may have changed since the source was last read.
-    std::erase_if(groups, [this](const auto& group) { return !names_.has_group(group.first); });
+    std::erase_if(groups, [this](const auto& group) { return !scope_.has_group(group.first); });
   }
-  if (unplanned_->empty()) return std::nullopt;
-  auto next = unplanned_->extract(unplanned_->begin());
-  LinkedGroup source = state_.group(next.key());
-  ImportEntry& entry = next.mapped().entry;
-  entry.id = next.key();
+  while (!unplanned_->empty()) {
+    auto next = unplanned_->extract(unplanned_->begin());
+    if (auto planned = plan_if_own(next.key(), std::move(next.mapped()))) return planned;
+  }
+  return std::nullopt;
+}
+
+// A group without a position in the copies is the link's only if it has members, and no position elsewhere.
+std::optional<PlannedGroup> ImportPlan::plan_if_own(const std::string& id, PlannedGroup group) const {
+  LinkedGroup source = state_.group(id);
+  bool has_position = !source.offsets.empty() || !source.pending.empty();
+  for (const auto& [key, stored] : group.shares) {
+    const bool is_copy = copies_.find(key.topic_id, key.partition) != nullptr;
+    (is_copy ? has_position : source.has_other_offsets) = true;
+    group.shares_other_topic |= !is_copy && topics_.image->topics.find(key.topic_id) != nullptr;
+  }
+  if (scope_.names.infers_groups() && !has_position && (source.has_other_offsets || !source.has_members))
+    return std::nullopt;
+  ImportEntry& entry = group.entry;
+  entry.id = id;
   entry.records = std::move(source.records);
   for (CoordinatorRecord& offset : source.offsets) entry.records.push_back(std::move(offset));
   for (auto& [producer, offsets] : source.pending)
     entry.pending.push_back({producer.id.value, producer.epoch, std::move(offsets)});
-  return plan_group(std::move(next.mapped()), copies_, transactions_);
+  return plan_group(std::move(group), copies_, transactions_);
 }
 
 std::vector<ImportEntry> share_entries_of(const PlannedGroup& group, const TopicImage& topic) {

@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "server/broker/links/context/link_context.h"
@@ -21,12 +22,28 @@ struct CoordinatorTopics {
   const TopicImage* shares;
 };
 
+using TransactionalIds = std::optional<std::set<std::string>>;  // Missing: all that the filters include.
+
+// A part of a link in which no two producers have the same id.  A link of all tenants has one for each tenant with a
+// salt, and one for the rest.
+struct ImportScope {
+  bool has_group(std::string_view id) const { return id.starts_with(link.prefix) && names.has_group(id); }
+  bool has_transactional_id(const std::string& id) const {
+    return id.starts_with(link.prefix) && names.has_transactional_id(id) && (!ids || ids->contains(id));
+  }
+
+  LinkRecord link;  // With the prefix of this part.
+  LinkNames names;
+  CopySurvey survey;  // It lists producers.
+  bool is_failover = false;
+  TransactionalIds ids;
+};
+
 // The decisions about the whole state of a link.  Each step of a promotion makes them again, with the same result.
 class ImportPlan {
  public:
-  // `state` and `survey` outlive this object.
-  ImportPlan(const LinkContext& context, const LinkRecord& link, const LinkedState& state, const CopySurvey& survey,
-             bool is_failover);
+  // `state` and `scope` outlive this object.
+  ImportPlan(const LinkContext& context, const LinkedState& state, const ImportScope& scope);
   ImportPlan(const ImportPlan&) = delete;
   ImportPlan& operator=(const ImportPlan&) = delete;
 
@@ -34,12 +51,14 @@ class ImportPlan {
   const CopyIndex& copies() const { return copies_; }
   const TransactionPlan& transactions() const { return transactions_; }
 
-  // Returns each group once, and then nullopt.
+  // Returns each group of the link once, and then nullopt.
   std::optional<PlannedGroup> next_group();
 
  private:
+  std::optional<PlannedGroup> plan_if_own(const std::string& id, PlannedGroup group) const;
+
   const LinkedState& state_;
-  LinkNames names_;
+  const ImportScope& scope_;
   const CoordinatorTopics topics_;
   const CopyIndex copies_;
   TransactionPlan transactions_;

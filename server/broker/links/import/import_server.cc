@@ -14,6 +14,7 @@ namespace {
 bool is_import_verb_of(LinkPhase phase, std::string_view verb) {
   if (verb == kImportDescribe) return phase != LinkPhase::none;
   if (verb == kImportWipe) return phase == LinkPhase::reversing;
+  if (verb == kImportFinish) return phase == LinkPhase::promoted;
   return phase == LinkPhase::promoting && (verb == kImportWrite || verb == kImportReset || verb == kImportMark);
 }
 
@@ -35,12 +36,14 @@ Task<void> serve_import_part(const ServedImport& served, ImportPart& part, Impor
 Task<LinkReply> ImportServer::serve(LinkCall call) {
   auto request = from_link_json<ImportCall>(call.body);
   if (!request) co_return request.error();
-  const LinkRecord link = find_link(*context_.image(), call.link);
+  LinkRecord link = find_link(*context_.image(), call.link);
   if (link.phase_version != request->phase_version || !is_import_verb_of(link.phase, call.verb))
     co_return LinkError{"The link is not in the step that the call belongs to."};
   LinkResult<LinkNames> names;
   if (call.verb == kImportWipe) names = LinkNames::of(context_, link);
   if (!names) co_return names.error();
+  if (call.verb == kImportWipe) names->exclude_own_tenants(context_, link);
+  if (carries_tenants(link)) link.prefix = request->prefix;
   const ServedImport served{context_.broker(), context_.services().tenants, link, *names, call.verb, *request,
                             is_stopped_};
   std::vector<ImportReply> replies(request->parts.size());

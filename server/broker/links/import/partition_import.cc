@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/broker/links/import/import_commands.h"
+#include "server/broker/links/source/cluster_survey.h"
 #include "server/coordinator/host/concurrently.h"
 #include "server/coordinator/host/share_coordinator.h"
 #include "server/coordinator/machine/with_prefix.h"
@@ -26,6 +27,15 @@ const CoordinatorPartitions& coordinators_of(const BrokerServices& broker, std::
   return topic == kShareStateTopic ? broker.shares.coordinator->partitions() : broker.transactions.partitions();
 }
 
+// The offsets of a deleted topic are about to be removed anyway.
+TopicTest copy_test_of(const ServedImport& served) {
+  return [image = served.broker.groups.newest_image(), &link = served.link.name](std::string_view name) {
+    const TopicImage* const topic = image->topics.find(StoredTopicView(name));
+    const auto copy = topic == nullptr ? std::nullopt : find_copy(*image, topic->id);
+    return topic == nullptr || (copy && copy->link == link);
+  };
+}
+
 // A switch has checked the sizes before its commit.  A failover has to go on.
 std::size_t drop_large_records(ImportEntry& entry, std::int64_t bytes_max) {
   const auto is_large = [bytes_max](const CoordinatorRecord& record) { return !fits_into_topic(record, bytes_max); };
@@ -43,7 +53,7 @@ Task<ErrorCode> PartitionImport::run() {
   if (topic_ == kOffsetsTopic.name)
     salt_ = producer_id_salt(*served_.broker.groups.newest_image(), served_.link.prefix);
   if (is_internal_topic(StoredTopicView(topic_))) co_await await_coordinator();
-  if (served_.verb == kImportMark) {
+  if (served_.verb == kImportMark || served_.verb == kImportFinish) {
     co_await end_transactions();
   } else if (!hosted_) {
     note(ErrorCode::NOT_COORDINATOR);
@@ -132,7 +142,7 @@ void PartitionImport::write_entries(Effects& effects) {
     }
     bool is_imported = true;
     if (topic_ == kOffsetsTopic.name) {
-      is_imported = import_group(machine<GroupMachine>(), entry, is_failover, effects);
+      is_imported = import_group(machine<GroupMachine>(), entry, is_failover, copy_test_of(served_), effects);
     } else if (topic_ == kTransactionStateTopic.name) {
       is_imported = import_transaction(machine<TransactionMachine>(), entry, is_failover, effects);
     } else {
@@ -157,24 +167,34 @@ Task<void> PartitionImport::write_pending(ImportEntry& entry) {
 
 void PartitionImport::wipe(Moment now, Effects& effects) {
   const LinkNames& names = served_.names;
+  const TopicTest is_copy = copy_test_of(served_);
+  const auto is_listed = [&ids = served_.request.ids](const std::string& id) { return !ids || ids->contains(id); };
   if (topic_ == kOffsetsTopic.name) {
     for (const GroupListing& group : machine<GroupMachine>().list(names.prefix())) {
-      if (names.has_group(group.group_id)) wipe_group(machine<GroupMachine>(), group.group_id, effects);
+      if (names.has_group(group.group_id) && is_listed(group.group_id))
+        wipe_group(machine<GroupMachine>(), group.group_id, is_copy, names.infers_groups() && !served_.request.ids,
+                   effects);
     }
     return;
   }
-  if (topic_ == kShareStateTopic)
-    return machine<ShareStateMachine>().remove_if([&names](const auto& key) { return names.has_group(key.group_id); },
-                                                  effects);
   const MetadataImagePtr image = served_.broker.groups.newest_image();
-  const auto is_copy = [&image](const TopicPartition& partition) {
-    const TopicImage* const topic = image->topics.find(StoredTopicView(partition.topic));
-    return topic != nullptr && find_copy(*image, topic->id).has_value();
+  const auto is_wiped = [&](const SharePartitionKey& key) {
+    return names.has_group(key.group_id) && is_listed(key.group_id) &&
+           (!names.infers_groups() || is_copy(topic_name_in(*image, key.topic_id)));
+  };
+  if (topic_ == kShareStateTopic) return machine<ShareStateMachine>().remove_if(is_wiped, effects);
+
+  const auto is_in_copy = [&](const TopicPartition& partition) {
+    return image->topics.find(StoredTopicView(partition.topic)) != nullptr && is_copy(partition.topic);
   };
   const auto& transactions = machine<TransactionMachine>();
-  for_each_with_prefix(transactions.entries(), names.prefix(), [&](const std::string& id, const auto&) {
-    if (names.has_transactional_id(id) && !wipe_transaction(transactions, id, is_copy, now, effects))
-      reply_.used_ids.push_back(id);
+  for_each_with_prefix(transactions.entries(), names.prefix(), [&](const std::string& id, const auto& entry) {
+    const bool has_written = std::ranges::binary_search(served_.request.producers, entry.metadata.producer.id.value, {},
+                                                        &ImportedProducer::id);
+    // The markers of a transaction in a copy could never be written.
+    const bool is_own = (names.has_transactional_id(id) && (is_listed(id) || has_written)) ||
+                        std::ranges::any_of(entry.metadata.partitions, is_in_copy);
+    if (is_own && !wipe_transaction(transactions, id, is_in_copy, now, effects)) reply_.used_ids.push_back(id);
   });
 }
 

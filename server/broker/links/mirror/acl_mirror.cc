@@ -50,6 +50,8 @@ bool is_copied_acl(MirrorPass& pass, const Acl& acl) {
   if (acl.pattern_type != auth::PatternType::LITERAL || acl.is_wildcard() || acl.permission == auth::Permission::DENY)
     return true;
   if (acl.resource_type == auth::ResourceType::TOPIC) return pass.settings.topics.matches(acl.resource_name);
+  if (acl.resource_type == auth::ResourceType::TRANSACTIONAL_ID)
+    return pass.settings.transactional_ids.matches(acl.resource_name);
   return acl.resource_type != auth::ResourceType::GROUP || pass.settings.groups.matches(acl.resource_name);
 }
 
@@ -107,14 +109,10 @@ Task<LinkResult<>> remove_acls(MirrorPass& pass, const MirrorEdits& edits) {
   co_return first_refusal(response.filter_results);
 }
 
-Task<LinkResult<>> write_acls(MirrorPass& pass, const MirrorEdits& edits) {
-  if (!edits.begin()->second) co_return co_await remove_acls(pass, edits);
-  wire::CreateAclsRequest request;
-  for (const auto& [key, unused] : edits) request.creations.push_back(creation_of(key));
-  wire::CreateAclsResponse response;
-  const auto reply = co_await decide_in_scope(pass, ControllerMessages(request, response));
-  if (!reply) co_return reply.error();
-  co_return first_refusal(response.results);
+std::optional<Restriction> find_acl_restriction(const MirrorKey& key, const std::optional<std::string>& value) {
+  auto text = restriction_by_acl(acl_of_key(key), value.has_value());
+  if (!text) return std::nullopt;
+  return Restriction{.kind = RestrictionKind::acl, .text = std::move(*text)};
 }
 
 // Returns whether the response has ACLs that can be stored here, and reports why not.
@@ -171,10 +169,26 @@ Task<LinkResult<>> mirror_acls(MirrorPass& pass) {
     acls.add_existing(key_of_acl(*acl), "");
   }
   const std::string risk = pass.tenant ? "" : risk_for_nodes(pass.broker, acls);
-  if (risk.empty()) co_return co_await acls.apply(write_acls);
+  if (risk.empty()) co_return co_await acls.apply(write_acls, find_acl_restriction);
   pass.report(LinkSeverity::error, "lockout", "ACLs",
               fmt::format("No ACLs are copied, because they could lock out this cluster's nodes: {}.", risk));
   co_return LinkResult<>();
+}
+
+Task<LinkResult<>> write_acls(MirrorPass& pass, const MirrorEdits& edits) {
+  if (!edits.begin()->second) co_return co_await remove_acls(pass, edits);
+  wire::CreateAclsRequest request;
+  for (const auto& [key, unused] : edits) request.creations.push_back(creation_of(key));
+  wire::CreateAclsResponse response;
+  const auto reply = co_await decide_in_scope(pass, ControllerMessages(request, response));
+  if (!reply) co_return reply.error();
+  co_return first_refusal(response.results);
+}
+
+std::optional<std::string> restriction_by_acl(const Acl& acl, bool is_created) {
+  if ((acl.permission == auth::Permission::DENY) != is_created) return std::nullopt;
+  return fmt::format("the {} ACL {} {} on {} {} for {}", is_created ? "new" : "removal of the", name(acl.permission),
+                     name(acl.operation), name(acl.resource_type), acl.resource_name, acl.principal);
 }
 
 }  // namespace muir::server

@@ -83,7 +83,20 @@ Task<LinkResult<>> ItemMirror::record(const std::vector<std::string>& hashes, bo
   co_return done;
 }
 
-Task<LinkResult<>> ItemMirror::apply(MirrorWriter write) {
+Task<LinkResult<>> ItemMirror::prepare(const MirrorEdits& edits, FindRestriction find_restriction) {
+  if (edits.empty()) co_return LinkResult<>();
+  Restrictions restrictions;
+  for (const auto& [key, value] : edits) {
+    auto found = find_restriction == nullptr ? std::nullopt : find_restriction(key, value);
+    if (!found) continue;
+    found->key = key;
+    if (const auto here = existing_.find(key); here != existing_.end()) found->before = here->second;
+    restrictions.push_back(std::move(*found));
+  }
+  co_return co_await pass_.prepare_to_replace(std::move(restrictions));
+}
+
+Task<LinkResult<>> ItemMirror::apply(MirrorWriter write, FindRestriction find_restriction) {
   const MetadataImagePtr image = pass_.context.image();
   const ConfigMap& recorded = mirrored_items(*image, pass_.link.name);
   if (wanted_.empty() && existing_.empty() && recorded.empty()) co_return LinkResult<>();
@@ -95,7 +108,7 @@ Task<LinkResult<>> ItemMirror::apply(MirrorWriter write) {
   }
   if (pass_.is_dry) co_return LinkResult<>();
   // Removals come first: they make room, and a refused item must not keep a revoked permission alive.
-  LinkResult<> done;
+  LinkResult<> done = co_await prepare(plan.edits, find_restriction);
   for (int round = 0; round < 2; ++round) {
     const bool removes = round == 0;
     if (done && !removes) done = co_await record(plan.gained, true);

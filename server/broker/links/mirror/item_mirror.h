@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "auth/acl/acl.h"
 #include "server/broker/links/mirror/mirror_pass.h"
 #include "server/kraft/channel/controller_channel.h"
 
@@ -39,13 +40,16 @@ class ItemMirror {
   const MirrorItems& existing() const { return existing_; }
   bool is_from_link(const MirrorKey& key) const;
 
-  Task<LinkResult<>> apply(MirrorWriter write);
+  // Returns the restriction that an edit is, if any, without its key and former value.
+  using FindRestriction = std::optional<Restriction> (*)(const MirrorKey& key, const std::optional<std::string>& value);
+  Task<LinkResult<>> apply(MirrorWriter write, FindRestriction find_restriction = nullptr);
 
  private:
   struct Plan;
 
   std::string hash_of(const MirrorKey& key) const;
   Plan make_plan(const ConfigMap& recorded) const;
+  Task<LinkResult<>> prepare(const MirrorEdits& edits, FindRestriction find_restriction);
   Task<LinkResult<>> record(const std::vector<std::string>& hashes, bool is_from_link);
 
   MirrorPass& pass_;
@@ -75,6 +79,11 @@ LinkResult<> first_refusal(const Results& results) {
   }
   return {};
 }
+
+Task<LinkResult<>> write_acls(MirrorPass& pass, const MirrorEdits& edits);
+Task<LinkResult<>> write_quotas(MirrorPass& pass, const MirrorEdits& edits);
+// Returns the text for the creation or removal of an ACL, or nothing unless that takes a permission away.
+std::optional<std::string> restriction_by_acl(const auth::Acl& acl, bool is_created);
 
 Task<LinkResult<>> mirror_acls(MirrorPass& pass);
 Task<LinkResult<>> mirror_quotas(MirrorPass& pass);

@@ -28,9 +28,12 @@ bool have_common_topics(const MetadataImage& image, const SourceLayout& source, 
 LinkResult<> check_overlap(const MetadataImage& image, const SourceLayout& source, const LinkRecord& link,
                            const LinkSettings& settings) {
   for (const LinkRecord& other : all_links(image)) {
-    const bool is_active = other.phase != LinkPhase::none && !is_promoted_in(other.phase);
-    if (!is_active || other.name == link.name || other.prefix != link.prefix) continue;
-    if (!have_common_topics(image, source, link, settings, other)) continue;
+    if (!is_unfinished(other) || other.name == link.name) continue;
+    const bool shares_tenant =
+        other.source_cluster_id == link.source_cluster_id && ((carries_tenants(link) && !other.source_prefix.empty()) ||
+                                                              (carries_tenants(other) && !link.source_prefix.empty()));
+    if (!shares_tenant && (other.prefix != link.prefix || !have_common_topics(image, source, link, settings, other)))
+      continue;
     return LinkError{fmt::format("The link overlaps the link {}. Give them different tenants or topics.", other.name),
                      true};
   }
@@ -42,11 +45,11 @@ Task<LinkResult<>> prepare_move(LinkContext& context, SourceCluster& source, Lin
   MovingTenant tenant(settings.tenant);
   auto done = co_await tenant.read(source);
   if (!done) co_return done;
-  auto prefix = co_await tenant.store_settings(context, true);
+  auto prefix = co_await tenant.create(context, true);
   if (!prefix) co_return prefix.error();
   link.prefix = link.source_prefix = *prefix;
   done = check_overlap(*context.image(), source.layout(), link, settings);
-  if (done && !is_dry) prefix = co_await tenant.store_settings(context, false);
+  if (done && !is_dry) prefix = co_await tenant.create(context, false);
   if (!prefix) co_return prefix.error();
   co_return done;
 }
@@ -63,8 +66,10 @@ Task<LinkResult<>> check_no_source_tenants(SourceCluster& source) {
     co_return LinkError{"The source may have tenants. Allow DescribeConfigs on the cluster to the link.", true};
   if (tenants.error == wire::ErrorCode::REQUEST_TIMED_OUT) co_return LinkError{"The source cannot list its tenants."};
   if (tenants.own.empty() && tenants.inherited.empty()) co_return LinkResult<>();
-  co_return LinkError{"The source has tenants, so it cannot be copied as a whole. Link each one by --move-tenant.",
-                      true};
+  co_return LinkError{
+      "The source has tenants, so it cannot be copied as a whole. Use --all-tenants, or link each one by "
+      "--move-tenant.",
+      true};
 }
 
 Task<LinkResult<>> prepare_scope(LinkContext& context, SourceCluster& source, LinkRecord& link, bool is_dry) {
@@ -84,7 +89,7 @@ Task<LinkResult<>> prepare_scope(LinkContext& context, SourceCluster& source, Li
   if (!settings->source_tenant.empty()) co_return co_await prepare_move(context, source, link, *settings, is_dry);
   link.prefix = *tenant ? (*tenant)->prefix() : "";
   link.source_prefix.clear();
-  done = co_await check_no_source_tenants(source);
+  if (!carries_tenants(link)) done = co_await check_no_source_tenants(source);
   if (!done) co_return done;
   co_return check_overlap(*context.image(), source.layout(), link, *settings);
 }

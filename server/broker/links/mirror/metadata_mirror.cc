@@ -19,19 +19,14 @@ Task<void> run_mirror_step(MirrorPass& pass, Task<LinkResult<>> (*step)(MirrorPa
 
 // The tenant is read after the topics.  So topics that vanish with their tenant never count as deleted.
 Task<LinkResult<>> mirror_tenant(MirrorPass& pass, std::optional<MovingTenant>& tenant) {
-  if (!pass.moves_tenant()) co_return co_await check_no_source_tenants(pass.source);
-  if (!pass.tenant && !pass.is_dry) co_return LinkError{"The tenant of the link does not exist in this cluster."};
+  if (!pass.moves_tenant() && !carries_tenants(pass.link)) co_return co_await check_no_source_tenants(pass.source);
+  if (pass.moves_tenant() && !pass.tenant && !pass.is_dry)
+    co_return LinkError{"The tenant of the link does not exist in this cluster."};
   if (!tenant) tenant.emplace(pass.settings.tenant);
   auto done = co_await tenant->read(pass.source);
   if (done && !pass.is_dry) done = pass.check_phase();
-  if (!done) co_return done;
-  const auto stored = co_await tenant->store_settings(pass.context, pass.is_dry);
-  if (!stored) co_return stored.error();
-  const auto changed = find_link_tenant(pass.context, pass.settings);
-  if (!changed) co_return changed.error();
-  pass.tenant = *changed;
-  tenant->report_addresses(pass);
-  co_return co_await tenant->store_access(pass);
+  if (done) done = co_await tenant->mirror(pass);
+  co_return done;
 }
 
 // ACLs come before the topics that they protect.
@@ -57,13 +52,18 @@ struct MetadataMirror::Memory {
   TopicMirror::Memory topics;
 };
 
-MetadataMirror::MetadataMirror(LinkContext& context, std::shared_ptr<SourceCluster> source)
-    : context_(context), source_(std::move(source)), memory_(std::make_unique<Memory>()) {}
+MetadataMirror::MetadataMirror(LinkContext& context, std::shared_ptr<SourceCluster> source,
+                               RestrictionStore store_restrictions)
+    : context_(context),
+      source_(std::move(source)),
+      store_restrictions_(std::move(store_restrictions)),
+      memory_(std::make_unique<Memory>()) {}
 
 MetadataMirror::~MetadataMirror() = default;
 
 Task<LinkResult<>> MetadataMirror::sync(LinkRecord link) {
   MirrorPass pass(context_, *source_, std::move(link), false);
+  pass.store_restrictions = store_restrictions_;
   const auto begun = co_await pass.begin();
   if (!begun) co_return begun;
   co_await run_mirror_steps(pass, memory_->tenant, memory_->topics);

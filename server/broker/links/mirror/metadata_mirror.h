@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "server/broker/links/context/link_context.h"
+#include "server/broker/links/mirror/restrictions.h"
 #include "server/broker/links/source/source_cluster.h"
 
 namespace muir::server {
@@ -15,7 +16,7 @@ struct MirrorPass;
 // Owner: the link's driver, on the first shard.
 class MetadataMirror {
  public:
-  MetadataMirror(LinkContext& context, std::shared_ptr<SourceCluster> source);
+  MetadataMirror(LinkContext& context, std::shared_ptr<SourceCluster> source, RestrictionStore store_restrictions);
   ~MetadataMirror();
 
   // Makes one complete pass, unless the link has left the phase of `link`.  In the phase `reversing`, topics that the
@@ -30,6 +31,7 @@ class MetadataMirror {
 
   LinkContext& context_;
   const std::shared_ptr<SourceCluster> source_;
+  const RestrictionStore store_restrictions_;
   const std::unique_ptr<Memory> memory_;
   std::vector<std::string> problems_;
 };

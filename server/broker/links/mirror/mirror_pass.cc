@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "server/broker/links/context/adoption.h"
+#include "server/broker/links/source/source_losses.h"
 #include "server/metadata/dynamic_broker_config.h"
 
 namespace muir::server {
@@ -49,6 +51,16 @@ Task<LinkResult<>> MirrorPass::commit(LinkChange change) {
   change.link = link.name;
   change.if_phase_version = link.phase_version;
   co_return co_await context.change(std::move(change));
+}
+
+Task<LinkResult<>> MirrorPass::prepare_to_replace(Restrictions restrictions) {
+  if (is_dry || !is_standby(link) || !link.notes.contains(kReadOnceNote)) co_return LinkResult<>();
+  if (!is_source_whole) {
+    auto checked = co_await check_source_is_whole(context, source, link);
+    is_source_whole = std::move(checked);
+  }
+  if (!*is_source_whole || restrictions.empty()) co_return *is_source_whole;
+  co_return co_await store_restrictions(std::move(restrictions));
 }
 
 }  // namespace muir::server

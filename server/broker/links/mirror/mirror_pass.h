@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "server/broker/links/context/link_context.h"
+#include "server/broker/links/mirror/restrictions.h"
 #include "server/broker/links/source/link_names.h"
 #include "server/broker/links/source/source_cluster.h"
 #include "server/metadata/links/link_messages.h"
@@ -33,6 +34,9 @@ struct MirrorPass {
   // Fails if the link has left the phase in which the pass began.
   LinkResult<> check_phase() const;
   Task<LinkResult<>> commit(LinkChange change);
+  // Called before anything here is removed or replaced.  For a standby, it fails if the source has lost data, and
+  // stores the restrictions among these changes.
+  Task<LinkResult<>> prepare_to_replace(Restrictions restrictions = {});
 
   bool moves_tenant() const { return !settings.source_tenant.empty(); }
   bool is_reversing() const { return link.phase == LinkPhase::reversing; }
@@ -52,6 +56,8 @@ struct MirrorPass {
   std::vector<LinkFinding> findings;
   std::map<std::pair<LinkSeverity, std::string>, std::size_t> finding_counts;
   LinkResult<> outcome;
+  RestrictionStore store_restrictions;
+  std::optional<LinkResult<>> is_source_whole;
   bool is_halted = false;  // The source may have lost its metadata, so nothing follows it.
 };
 

@@ -6,10 +6,15 @@
 #include <fmt/format.h>
 
 #include "server/broker/links/mirror/item_mirror.h"
+#include "server/broker/links/source/source_losses.h"
 #include "server/broker/tenants/tenant_store.h"
 #include "server/config/client_keys.h"
 #include "server/config/config_text.h"
 #include "server/metadata/internal_topics.h"
+#include "server/metadata/links/link_configs.h"
+#include "server/metadata/record_frame.h"
+#include "server/runtime/log.h"
+#include "wire/schema/access_control_entry_record.h"
 
 namespace muir::server {
 namespace {
@@ -45,16 +50,17 @@ ConfigMap later_settings_here(ConfigMap settings, const ConfigMap& existing) {
   return settings;
 }
 
-LinkResult<TenantRecords> decide_moved_settings(LinkContext& context, const MovedRecords& moved) {
+LinkResult<TenantRecords> decide_moved_settings(LinkContext& context, const std::string& name,
+                                                const MovedTenant& moved) {
   const TenantTable& table = context.tenants()->table();
-  const TenantTable::Entry* const entry = table.find(moved.tenant());
-  const std::string& secret = moved.settings().at("secret");
+  const TenantTable::Entry* const entry = table.find(name);
+  const std::string& secret = moved.settings.at("secret");
   if (entry != nullptr && entry->settings.at("secret") != secret)
-    return LinkError{fmt::format("This cluster has another tenant with the name {}.", moved.tenant()), true};
-  const ConfigMap wanted = entry == nullptr ? first_settings_here(moved.settings(), context.config())
-                                            : later_settings_here(moved.settings(), entry->settings);
+    return LinkError{fmt::format("This cluster has another tenant with the name {}.", name), true};
+  const ConfigMap wanted = entry == nullptr ? first_settings_here(moved.settings, context.config())
+                                            : later_settings_here(moved.settings, entry->settings);
   if (entry != nullptr && wanted == entry->settings) return TenantRecords();
-  TenantChange change{.kind = TenantChange::Kind::configure, .name = moved.tenant()};
+  TenantChange change{.kind = TenantChange::Kind::configure, .name = name};
   change.settings.insert(wanted.begin(), wanted.end());
   if (entry != nullptr)
     for (const auto& [key, value] : entry->settings) change.settings.try_emplace(key, std::nullopt);
@@ -62,44 +68,123 @@ LinkResult<TenantRecords> decide_moved_settings(LinkContext& context, const Move
   auto records = decide_tenant_change(change, table, *context.image(), context.config(), secret);
   if (records) return std::move(*records);
   const std::string why = printable_source_text(records.error().message);
-  return LinkError{fmt::format("The tenant {} cannot have its settings here: {}", moved.tenant(), why), true};
+  return LinkError{fmt::format("The tenant {} cannot have its settings here: {}", name, why), true};
 }
 
 Task<LinkResult<>> write_tenant_records(LinkContext& context, TenantRecords records) {
+  if (records.empty()) co_return LinkResult<>();
   const auto written = co_await context.tenants()->write(std::move(records));
   if (!written) co_return LinkError{"Failed to change the tenant: " + written.error().message()};
   co_return LinkResult<>();
+}
+
+std::string prefix_of(const std::string& name, const MovedTenant& moved) {
+  return tenant_prefix(name, to_lower(ClientKeys{moved.settings}.text("encryption", "")) == "true");
+}
+
+// Users and passwords are never restored.
+std::optional<std::string> restriction_by(const TenantKey& key, const std::optional<std::string>& before,
+                                          const std::optional<std::string>& after) {
+  if (key.kind == TenantKey::kSetting && key.id == "state" && after == "suspended") return "the suspension";
+  if (key.kind != TenantKey::kAccess || before == after) return std::nullopt;
+  const auto head = read_record_head(as_bytes(after ? *after : *before));
+  if (head && head->type == MetadataRecordType::CLIENT_QUOTA_RECORD && after) return "a quota";
+  if (!head || head->type != MetadataRecordType::ACCESS_CONTROL_ENTRY_RECORD) return std::nullopt;
+  const auto acl = decode_record<wire::AccessControlEntryRecord>(*head);
+  if (!acl) return std::nullopt;
+  return restriction_by_acl({.resource_type = static_cast<auth::ResourceType>(acl->resource_type),
+                             .resource_name = std::string(acl->resource_name),
+                             .principal = std::string(acl->principal),
+                             .operation = static_cast<auth::Operation>(acl->operation),
+                             .permission = static_cast<auth::Permission>(acl->permission_type)},
+                            after.has_value());
+}
+
+// All records are of one tenant.
+Task<LinkResult<>> follow_tenant_records(MirrorPass& pass, TenantRecords records) {
+  if (records.empty() || pass.is_dry) co_return LinkResult<>();
+  LinkResult<> done;
+  if (const auto* const entry = pass.context.tenants()->table().find(TenantKey::parse(records.front().key)->tenant)) {
+    Restrictions restrictions;
+    for (const TenantRecord& record : records) {
+      const TenantKey key = *TenantKey::parse(record.key);
+      const ConfigMap& values = key.kind == TenantKey::kAccess ? entry->access_records : entry->settings;
+      const auto found = values.find(key.id);
+      const auto before = found == values.end() ? std::nullopt : std::optional(found->second);
+      if (const auto text = restriction_by(key, before, record.value)) {
+        restrictions.push_back({RestrictionKind::tenant_record,
+                                {record.key, entry->cluster_id},
+                                before,
+                                fmt::format("{} of the tenant {}", *text, key.tenant)});
+      }
+    }
+    done = co_await pass.prepare_to_replace(std::move(restrictions));
+  }
+  if (done) done = pass.check_phase();
+  if (done) done = co_await write_tenant_records(pass.context, std::move(records));
+  co_return done;
+}
+
+void add_access_differences(const std::string& name, const TenantTable::Entry* here, const ConfigMap& wanted,
+                            TenantRecords& records) {
+  const ConfigMap none;
+  const ConfigMap& existing = here == nullptr ? none : here->access_records;
+  const auto key_of = [&name](const std::string& id) { return TenantKey{name, TenantKey::kAccess, id}.to_string(); };
+  for (const auto& [id, value] : existing)
+    if (!wanted.contains(id)) records.push_back({key_of(id), std::nullopt});
+  for (const auto& [id, value] : wanted)
+    if (!existing.contains(id) || existing.at(id) != value) records.push_back({key_of(id), value});
+}
+
+void report_addresses(MirrorPass& pass, const MovedRecords& records) {
+  for (const char* const key : kAddressSettings) {
+    if (std::ranges::none_of(records.all(), [key](const auto& one) { return one.second.settings.contains(key); }))
+      continue;
+    pass.report(LinkSeverity::note, "tenant-address", key,
+                fmt::format("The tenant's setting {} is copied once, as far as it fits. Check it here.", key));
+  }
 }
 
 Task<LinkResult<>> write_moved_access(MirrorPass& pass, const MirrorEdits& edits) {
   TenantRecords records;
   for (const auto& [key, value] : edits)
     records.push_back({TenantKey{pass.settings.tenant, TenantKey::kAccess, key.front()}.to_string(), value});
-  return write_tenant_records(pass.context, std::move(records));
+  return follow_tenant_records(pass, std::move(records));
 }
 
 }  // namespace
 
+bool MovedTenant::exists() const {
+  return settings.contains("secret") && ClientKeys{settings}.text("state", "") != "deleted";
+}
+
+const MovedTenant* MovedRecords::find(const std::string& name) const {
+  const auto found = all_.find(name);
+  return found != all_.end() && found->second.exists() ? &found->second : nullptr;
+}
+
 CallResult<> MovedRecords::apply(std::string_view key_text, std::optional<ByteView> value) {
   constexpr std::size_t kEntryBytes = 100;
   const auto key = TenantKey::parse(key_text);
-  if (!key || key->tenant != tenant_) return {};
+  if (!key || (tenant_.empty() ? !check_tenant_name(key->tenant) : key->tenant != tenant_)) return {};
   const bool is_access = key->kind == TenantKey::kAccess;
   if (!is_access && key->kind != TenantKey::kSetting) return {};
   if (is_access && value) {
-    const auto record = access_record(tenant_, *value);
+    const auto record = access_record(key->tenant, *value);
     if (!record || record->key != key_text || !record->value)
       return invalid_tenant_record("The source has a record about tenants that this version cannot read.");
   }
-  ConfigMap& map = is_access ? access_ : settings_;
+  const auto moved = all_.try_emplace(std::string(key->tenant)).first;
+  ConfigMap& map = is_access ? moved->second.access : moved->second.settings;
   if (const auto old = map.find(key->id); old != map.end()) {
     bytes_ -= kEntryBytes + old->first.size() + old->second.size();
     map.erase(old);
   }
+  if (!value && moved->second.access.empty() && moved->second.settings.empty()) all_.erase(moved);
   if (!value) return {};
   const std::size_t more = kEntryBytes + key->id.size() + value->size();
-  if (bytes_ + more > kBytesMax)
-    return invalid_tenant_record(fmt::format("The tenant has more than {} bytes.", kBytesMax));
+  if (const std::size_t limit = tenant_.empty() ? kBytesOfAllMax : kBytesMax; bytes_ + more > limit)
+    return invalid_tenant_record(fmt::format("The records about tenants have more than {} bytes.", limit));
   bytes_ += more;
   map.emplace(key->id, as_text(*value));
   return {};
@@ -120,37 +205,122 @@ Task<LinkResult<>> MovingTenant::read(SourceCluster& source) {
     const auto caught_up = co_await replay_.catch_up(source, end, kMoveFetchWait);
     if (!caught_up) co_return unread_tenants(caught_up.error());
   }
-  const ClientKeys settings{records_.settings()};
-  if (settings.optional("secret") && settings.text("state", "") != "deleted") co_return LinkResult<>();
+  if (records_.tenant().empty() || records_.find(records_.tenant()) != nullptr) co_return LinkResult<>();
   co_return LinkError{fmt::format("The source has no tenant {}, or is deleting it.", records_.tenant()), true};
 }
 
-Task<LinkResult<std::string>> MovingTenant::store_settings(LinkContext& context, bool is_dry) {
-  auto records = decide_moved_settings(context, records_);
+Task<LinkResult<std::string>> MovingTenant::create(LinkContext& context, bool is_dry) {
+  const MovedTenant& moved = *records_.find(records_.tenant());
+  auto records = decide_moved_settings(context, records_.tenant(), moved);
   if (!records) co_return records.error();
-  if (!is_dry && !records->empty()) {
+  if (!is_dry) {
     const auto written = co_await write_tenant_records(context, std::move(*records));
     if (!written) co_return written.error();
   }
-  co_return tenant_prefix(records_.tenant(),
-                          to_lower(ClientKeys{records_.settings()}.text("encryption", "")) == "true");
+  co_return prefix_of(records_.tenant(), moved);
 }
 
-Task<LinkResult<>> MovingTenant::store_access(MirrorPass& pass) {
+Task<LinkResult<>> MovingTenant::mirror(MirrorPass& pass) {
+  report_addresses(pass, records_);
+  if (records_.tenant().empty()) co_return co_await mirror_all(pass);
+  const MovedTenant& moved = *records_.find(records_.tenant());
+  auto records = decide_moved_settings(pass.context, records_.tenant(), moved);
+  if (!records) co_return records.error();
+  const auto written = co_await follow_tenant_records(pass, std::move(*records));
+  if (!written) co_return written;
+  const auto changed = find_link_tenant(pass.context, pass.settings);
+  if (!changed) co_return changed.error();
+  pass.tenant = *changed;
+
   ItemMirror items(pass, MirrorKind::tenant_record, "users, ACLs and quotas");
-  for (const auto& [id, value] : records_.access())
+  for (const auto& [id, value] : moved.access)
     if (!items.add_wanted(MirrorKey(1, id), value)) co_return LinkResult<>();
   if (const TenantTable::Entry* const entry = pass.context.tenants()->table().find(records_.tenant()))
     for (const auto& [id, value] : entry->access_records) items.add_existing(MirrorKey(1, id), value);
   co_return co_await items.apply(write_moved_access);
 }
 
-void MovingTenant::report_addresses(MirrorPass& pass) const {
-  for (const char* const key : kAddressSettings) {
-    if (!records_.settings().contains(key)) continue;
-    pass.report(LinkSeverity::note, "tenant-address", key,
-                fmt::format("The tenant's setting {} is copied once, as far as it fits. Check it here.", key));
+// One tenant that cannot be copied does not hold up the others.
+Task<LinkResult<>> MovingTenant::mirror_all(MirrorPass& pass) {
+  constexpr std::size_t kTenantMicroseconds = 20;
+  const auto salts = co_await pass.source.producer_id_salts();
+  if (!salts) co_return salts.error();
+  LinkResult<> done = co_await end_deleted(pass);
+  pass.note(done);
+  for (const auto& [name, moved] : records_.all()) {
+    if (pass.budget.is_spent(kTenantMicroseconds + moved.access.size())) co_await pass.budget.next();
+    const std::string prefix = prefix_of(name, moved);
+    if (!moved.exists()) pass.names.exclude_tenant(prefix);
+    if (!moved.exists()) continue;
+    auto records = decide_moved_settings(pass.context, name, moved);
+    const TenantTable::Entry* const here = pass.context.tenants()->table().find(name);
+    if (!records) {
+      pass.report(LinkSeverity::error, "tenant", name, records.error().message);
+      records = TenantRecords();
+      if (here == nullptr || here->settings.at("secret") != moved.settings.at("secret")) {
+        pass.names.exclude_tenant(prefix);
+        continue;
+      }
+    }
+    const bool is_new = here == nullptr;
+    add_access_differences(name, here, moved.access, *records);
+    done = co_await follow_tenant_records(pass, std::move(*records));
+    if (!done && is_new) co_return done;
+    pass.note(done);
+
+    LinkChange change;
+    const MetadataImagePtr image = pass.context.image();
+    if (!mirrored_items(*image, pass.link.name).contains(tenant_item(prefix)))
+      change.mirrored[tenant_item(prefix)] = true;
+    if (salts->contains(prefix) && producer_id_salt(*image, prefix) == 0) change.salts[prefix] = salts->at(prefix);
+    if (pass.is_dry || (change.mirrored.empty() && change.salts.empty())) continue;
+    done = co_await pass.commit(std::move(change));
+    if (!done) co_return done;
   }
+  if (!pass.is_dry) pass.names.exclude_own_tenants(pass.context, pass.link);
+  co_return LinkResult<>();
+}
+
+// A tenant that the source lacks is suspended, and is no longer the link's.  Only the operator deletes it.
+Task<LinkResult<>> MovingTenant::end_deleted(MirrorPass& pass) {
+  const MetadataImagePtr image = pass.context.image();
+  const ConfigMap& copied = mirrored_items(*image, pass.link.name);
+  LinkChange change;
+  TenantRecords suspensions;
+  for (const auto& [name, entry] : pass.context.tenants()->table().entries()) {
+    const MovedTenant* const moved = records_.find(name);
+    if (!entry.tenant || !entry.exists() || entry.is_deleted()) continue;
+    if (moved != nullptr && moved->settings.at("secret") == entry.settings.at("secret")) continue;
+    pass.report(LinkSeverity::warning, "own-tenant", name,
+                "The source lacks this tenant. If it was deleted there, delete it here too.");
+    if (!copied.contains(tenant_item(entry.tenant->prefix()))) continue;
+    change.mirrored[tenant_item(entry.tenant->prefix())] = false;
+    suspensions.push_back(setting_record(name, "state", "suspended"));
+  }
+  if (pass.is_dry || suspensions.empty()) co_return LinkResult<>();
+  auto done = co_await check_source_is_whole(pass.context, pass.source, pass.link);
+  if (done)
+    log_warn("Suspending tenants that the source of a link lacks", field("link", pass.link.name),
+             field("count", suspensions.size()));
+  if (done) done = co_await write_tenant_records(pass.context, std::move(suspensions));
+  if (done) done = co_await pass.commit(std::move(change));
+  co_return done;
+}
+
+// A tenant that the source has deleted stays suspended, and a later one of its name gets nothing.
+Task<LinkResult<>> restore_tenant_records(MirrorPass& pass, const MirrorEdits& edits) {
+  if (pass.context.tenants() == nullptr || !pass.context.tenants()->is_loaded())
+    co_return LinkError{"The broker has not loaded the tenants yet."};
+  LinkNames names;
+  names.exclude_own_tenants(pass.context, pass.link);
+  TenantRecords records;
+  for (const auto& [key, value] : edits) {
+    const TenantTable::Entry* const entry = pass.context.tenants()->table().find(TenantKey::parse(key[0])->tenant);
+    if (entry != nullptr && entry->tenant && entry->cluster_id == key[1] &&
+        !names.is_of_excluded_tenant(entry->tenant->prefix()))
+      records.push_back({key[0], value});
+  }
+  co_return co_await write_tenant_records(pass.context, std::move(records));
 }
 
 }  // namespace muir::server

@@ -3,55 +3,68 @@
 #include <string>
 
 #include "server/broker/client/topic_replay.h"
+#include "server/broker/links/mirror/item_mirror.h"
 #include "server/broker/links/mirror/mirror_pass.h"
 
 namespace muir::server {
 
-// The records of one tenant in the topic __muir_tenants of the source.  Pure.  Secret.
+// The settings, users, ACLs and quotas of a tenant at the source.  Secret.
+struct MovedTenant {
+  bool exists() const;
+
+  ConfigMap settings;
+  ConfigMap access;  // As TenantTable::Entry::access_records.
+};
+
+// The records of one tenant, or of all, in the topic __muir_tenants of the source.  Pure.
 class MovedRecords final : public ReplayTable {
  public:
   static constexpr std::size_t kBytesMax = 16 << 20;
+  static constexpr std::size_t kBytesOfAllMax = 1 << 30;
 
-  explicit MovedRecords(std::string tenant) : tenant_(std::move(tenant)) {}
+  explicit MovedRecords(std::string tenant) : tenant_(std::move(tenant)) {}  // Empty: all.
 
   // Fails with INVALID_RECORD and a sentence for the operator.
   CallResult<> apply(std::string_view key_text, std::optional<ByteView> value) override;
   void reset() override { *this = MovedRecords(tenant_); }
 
   const std::string& tenant() const { return tenant_; }
-  const ConfigMap& settings() const { return settings_; }
-  const ConfigMap& access() const { return access_; }  // As TenantTable::Entry::access_records.
+  const std::map<std::string, MovedTenant>& all() const { return all_; }
+  const MovedTenant* find(const std::string& name) const;  // Null unless it exists.
 
  private:
   std::string tenant_;
-  ConfigMap settings_;
-  ConfigMap access_;
+  std::map<std::string, MovedTenant> all_;
   std::size_t bytes_ = 0;
 };
 
-// Follows a tenant of another Muir, and gives the tenant of the same name here its secret, settings, users, ACLs and
-// quotas.  Owner: a mirror, or the creation of a link.
+// Follows one or all tenants of another Muir, and gives those of the same names here their secrets, settings, users,
+// ACLs and quotas.  The settings that say where clients reach a tenant are copied only once, so that the operator can
+// change them.  Owner: a mirror, or the creation of a link.
 class MovingTenant {
  public:
-  explicit MovingTenant(std::string name);
+  explicit MovingTenant(std::string name);  // Empty: all.
   MovingTenant(const MovingTenant&) = delete;
   MovingTenant& operator=(const MovingTenant&) = delete;
 
-  // Reads up to the present end.  Fails if the source has no such tenant, or is deleting it.
+  // Reads up to the present end.  Fails if the source lacks the one tenant, or is deleting it.
   Task<LinkResult<>> read(SourceCluster& source);
 
-  // Creates the tenant here or changes its settings, and returns its prefix.  The settings that say where clients reach
-  // it are copied only once, so that the operator can change them.
-  Task<LinkResult<std::string>> store_settings(LinkContext& context, bool is_dry);
+  // Creates the one tenant here or changes its settings, and returns its prefix.
+  Task<LinkResult<std::string>> create(LinkContext& context, bool is_dry);
 
-  Task<LinkResult<>> store_access(MirrorPass& pass);
-
-  // Reports the addresses that the operator may have to change here.
-  void report_addresses(MirrorPass& pass) const;
+  // Updates `tenant` of the pass, or excludes from its names the tenants that cannot be copied.
+  Task<LinkResult<>> mirror(MirrorPass& pass);
 
  private:
+  Task<LinkResult<>> mirror_all(MirrorPass& pass);
+  Task<LinkResult<>> end_deleted(MirrorPass& pass);
+
   MovedRecords records_;
   TopicReplay replay_;
 };
+
+// The writer for restrictions.  A key has that of a record, and the tenant's cluster id.
+Task<LinkResult<>> restore_tenant_records(MirrorPass& pass, const MirrorEdits& edits);
 
 }  // namespace muir::server

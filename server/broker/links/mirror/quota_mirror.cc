@@ -52,12 +52,12 @@ wire::AlterClientQuotasRequest quota_request(const MirrorEdits& edits) {
   return request;
 }
 
-Task<LinkResult<>> write_quotas(MirrorPass& pass, const MirrorEdits& edits) {
-  const wire::AlterClientQuotasRequest request = quota_request(edits);
-  wire::AlterClientQuotasResponse response;
-  const auto reply = co_await decide_in_scope(pass, ControllerMessages(request, response));
-  if (!reply) co_return reply.error();
-  co_return first_refusal(response.entries);
+std::optional<Restriction> find_quota_restriction(const MirrorKey& key, const std::optional<std::string>& value) {
+  if (!value) return std::nullopt;
+  std::string text = fmt::format("the quota {}={} of", key.back(), *value);
+  for (std::size_t i = 0; i < kQuotaEntityTypes.size(); ++i)
+    if (!key[i].empty()) text += fmt::format(" {}{}", kQuotaEntityTypes[i], key[i] == "*" ? "=<default>" : key[i]);
+  return Restriction{.kind = RestrictionKind::quota, .text = std::move(text)};
 }
 
 bool want_quotas(MirrorPass& pass, const wire::DescribeClientQuotasResponse::EntryData& entry, ItemMirror& quotas) {
@@ -104,7 +104,15 @@ Task<LinkResult<>> mirror_quotas(MirrorPass& pass) {
     for (const auto& [quota, value] : *values)
       if (auto key = key_of_quota(entity, quota)) quotas.add_existing(std::move(*key), fmt::to_string(value));
   }
-  co_return co_await quotas.apply(write_quotas);
+  co_return co_await quotas.apply(write_quotas, find_quota_restriction);
+}
+
+Task<LinkResult<>> write_quotas(MirrorPass& pass, const MirrorEdits& edits) {
+  const wire::AlterClientQuotasRequest request = quota_request(edits);
+  wire::AlterClientQuotasResponse response;
+  const auto reply = co_await decide_in_scope(pass, ControllerMessages(request, response));
+  if (!reply) co_return reply.error();
+  co_return first_refusal(response.entries);
 }
 
 }  // namespace muir::server

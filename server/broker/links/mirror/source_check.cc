@@ -9,6 +9,11 @@
 
 #include "server/broker/links/mirror/item_mirror.h"
 #include "server/broker/links/mirror/metadata_mirror.h"
+#include "server/broker/links/mirror/source_settings.h"
+#include "server/config/client_keys.h"
+#include "server/config/config_text.h"
+#include "server/metadata/links/link_json.h"
+#include "wire/base/java_integer.h"
 #include "wire/base/task_group.h"
 #include "wire/schema/api_versions_request.h"
 #include "wire/schema/api_versions_response.h"
@@ -114,6 +119,65 @@ Task<void> check_passwords(MirrorPass& pass) {
   }
 }
 
+struct ComparedSetting {
+  enum class Wanted : std::uint8_t { at_least, at_most, equal };
+  const char* key;
+  Wanted wanted;
+};
+
+// The settings of brokers on which clients depend.  The defaults of topics are copied with each topic.
+Task<void> check_broker_settings(MirrorPass& pass) {
+  using enum ComparedSetting::Wanted;
+  static constexpr ComparedSetting kCompared[] = {{"auto.create.topics.enable", at_least},
+                                                  {"delete.topic.enable", at_least},
+                                                  {"group.consumer.max.size", at_least},
+                                                  {"group.max.session.timeout.ms", at_least},
+                                                  {"group.max.size", at_least},
+                                                  {"group.min.session.timeout.ms", at_most},
+                                                  {"group.share.max.size", at_least},
+                                                  {"max.connections", at_least},
+                                                  {"max.connections.per.ip", at_least},
+                                                  {"num.partitions", equal},
+                                                  {"offset.metadata.max.bytes", at_least},
+                                                  {"offsets.retention.minutes", at_least},
+                                                  {"producer.id.expiration.ms", at_least},
+                                                  {"socket.request.max.bytes", at_least},
+                                                  {"transaction.max.timeout.ms", at_least},
+                                                  {"transactional.id.expiration.ms", at_least}};
+  if (pass.layout.brokers.empty()) co_return;
+  const NodeId broker = pass.layout.brokers.begin()->first;
+  const std::vector<std::string> names(1, std::to_string(broker.value));
+  const auto described =
+      co_await describe_at_source(pass.source, static_cast<std::int8_t>(ConfigResourceType::BROKER), names, broker);
+  if (!described || described->begin()->second.error != ErrorCode::NONE) {
+    pass.report(LinkSeverity::note, "broker-setting", "",
+                "The source does not show the settings of its brokers. Compare them yourself.");
+    co_return;
+  }
+  const auto number = [](const std::string& text) {
+    return parse_java_integer<std::int64_t>(trim(text)).value_or(to_lower(trim(text)) == "true" ? 1 : 0);
+  };
+  for (const auto& [key, wanted] : kCompared) {
+    const auto there = ClientKeys{described->begin()->second.inherited}.optional(key), here = pass.broker.value(key);
+    if (!there || !here || number(*here) == number(*there)) continue;
+    if (wanted == (number(*here) > number(*there) ? at_least : at_most)) continue;
+    pass.report(LinkSeverity::warning, "broker-setting", key,
+                fmt::format("{} is {} at the source, and {} here. Clients may depend on it.", key, *there, *here));
+  }
+}
+
+// An empty notice changes nothing.
+Task<void> check_notices(MirrorPass& pass) {
+  const LinkCall call{pass.link.name, "source", to_link_json(SourceNotice{pass.link.generation})};
+  const LinkReply reply = co_await pass.source.call_link(call);
+  if (reply) co_return;
+  pass.report(
+      LinkSeverity::note, "source-stays-open", "",
+      fmt::format(
+          "A switch does not close the source{}. That needs this release of Muir there, and Alter on its cluster.",
+          is_standby(pass.link) ? ", and a proxy needs this cluster to start" : ""));
+}
+
 Task<void> check_tokens(MirrorPass& pass) {
   const wire::DescribeDelegationTokenRequest request{.owners = std::nullopt};
   const auto received = co_await pass.source.call_any<wire::DescribeDelegationTokenResponse>(request);
@@ -138,6 +202,8 @@ Task<std::vector<LinkFinding>> check_source(LinkContext& context, SourceCluster&
   co_await rehearse_mirror(pass);
   co_await check_versions(pass);
   co_await check_topics(pass);
+  co_await check_broker_settings(pass);
+  co_await check_notices(pass);
   if (!pass.moves_tenant()) {
     co_await check_passwords(pass);
     co_await check_tokens(pass);

@@ -23,8 +23,8 @@ void read_as_layout(ByteView bytes) {
 void read_as_tenant(ByteView bytes) {
   const std::string key = "acme/access/" + std::string(as_text(bytes.first(bytes.size() / 2)));
   MovedRecords records("acme");
-  if (!records.apply(key, bytes.subspan(bytes.size() / 2))) CHECK(records.access().empty());
-  CHECK(records.apply(key, std::nullopt) && records.access().empty());
+  if (!records.apply(key, bytes.subspan(bytes.size() / 2))) CHECK(records.all().empty());
+  CHECK(records.apply(key, std::nullopt) && records.all().empty());
 }
 
 void read_as_filter(std::string_view text) {

@@ -7,14 +7,14 @@
 namespace muir::server {
 
 Task<LinkResult<DescribedSettings>> describe_at_source(SourceCluster& source, std::int8_t type,
-                                                       std::span<const std::string> names) {
+                                                       std::span<const std::string> names, NodeId node) {
   DescribedSettings described;
   wire::DescribeConfigsRequest request;
   for (const std::string& name : names) {
     request.resources.push_back({.resource_type = type, .resource_name = name, .configuration_keys = std::nullopt});
     described.try_emplace(name);
   }
-  const auto received = co_await source.call_any<wire::DescribeConfigsResponse>(request);
+  const auto received = co_await source.call<wire::DescribeConfigsResponse>(node, request);
   if (!received) co_return received.error();
   for (const auto& result : received->message.results) {
     const auto found = described.find(result.resource_name);

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "server/broker/links/context/adoption.h"
 #include "server/broker/links/mirror/topic_mirror.h"
 #include "server/runtime/log.h"
 
@@ -62,7 +63,7 @@ Task<LinkResult<>> mirror_deletions(MirrorPass& pass) {
   const MetadataImagePtr image = pass.context.image();
   const std::vector<TopicCopy> copies = copies_of(*image, pass.link.name);
   std::vector<TopicCopy> missing;
-  bool has_survivor = false;
+  bool has_survivor = pass.link.notes.contains(kAdoptedNote) && pass.link.notes.contains(kAcceptedLossNote);
   for (const TopicCopy& copy : copies) {
     if (pass.budget.is_spent(2)) co_await pass.budget.next();
     const TopicImage* const here = image->topics.find(copy.topic_id);
@@ -70,7 +71,7 @@ Task<LinkResult<>> mirror_deletions(MirrorPass& pass) {
     const SourceTopic* const there = pass.layout.topic(copy.source_topic);
     const bool is_missing = there == nullptr || is_other_topic(*there, copy, *here);
     has_survivor |= !is_missing;
-    if (!pass.names.topic(copy.source_topic)) {
+    if (!pass.names.topic(copy.source_topic) && !pass.names.is_of_excluded_tenant(copy.source_topic)) {
       pass.report(
           LinkSeverity::error, "excluded-copy", here->name.name,
           fmt::format("The filter excludes the copy {}. Include it again, or delete it while the link is paused.",
@@ -93,6 +94,7 @@ Task<LinkResult<>> mirror_deletions(MirrorPass& pass) {
                     missing.front().source_topic));
     co_return done;
   }
+  done = co_await pass.prepare_to_replace();
   for (const TopicCopy& copy : missing)
     if (done && !pass.is_dry) done = co_await end_copy(pass, copy);
   co_return done;

@@ -6,8 +6,10 @@
 #include <fmt/format.h>
 
 #include "server/config/client_keys.h"
+#include "server/config/key_table.h"
 #include "server/metadata/topic_rules.h"
 #include "server/tenancy/tenant/setting_changes.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::server {
 namespace {
@@ -25,6 +27,19 @@ ConfigMap copied_settings(const MetadataImage& image, const std::string& topic) 
   ConfigMap settings = image.configs.of({ConfigResourceType::TOPIC, topic});
   std::erase_if(settings, [](const auto& setting) { return setting.first.ends_with(".throttled.replicas"); });
   return settings;
+}
+
+// These two settings can make a topic reject all records.
+void add_restrictions(const ConfigMap& before, const CopyChange& copy, Restrictions& restrictions) {
+  for (const std::string key : {"max.message.bytes", "min.insync.replicas"}) {
+    const auto old = ClientKeys{before}.optional(key), now = ClientKeys{*copy.configs}.optional(key);
+    if (!now || now == old) continue;
+    const auto number = [](const std::string& text) { return parse_java_integer<std::int64_t>(text).value_or(0); };
+    const std::int64_t former = number(old.value_or(std::string(find_topic_key(key)->default_text)));
+    if (key.starts_with("max") ? number(*now) < former : number(*now) > former)
+      restrictions.push_back(
+          {RestrictionKind::topic_setting, {copy.topic, key}, old, fmt::format("{}={} of {}", key, *now, copy.topic)});
+  }
 }
 
 LinkError topic_not_ready(std::string_view topic, ErrorCode error) {
@@ -55,7 +70,8 @@ std::optional<TopicMirror::Pair> TopicMirror::pair_for(const std::string& name, 
   pair.change.source_topic = name;
   pair.change.source_id = there.id;
   if (!stored) {
-    if (pass_.link.prefix.empty() && !is_never_copied(name) && pass_.settings.topics.matches(name))
+    if (pass_.link.prefix.empty() && !pass_.names.is_of_excluded_tenant(name) && !is_never_copied(name) &&
+        pass_.settings.topics.matches(name))
       refuse(pair.change, "name-taken", "its name has the prefix of a tenant. Add it to topics.exclude.");
     return std::nullopt;
   }
@@ -187,6 +203,13 @@ Task<LinkResult<>> TopicMirror::follow(std::vector<Pair> pairs, std::vector<std:
     const bool has_new_layout = plan_layout(pair);
     const auto settings = described->find(pair.change.source_topic);
     if (settings != described->end()) plan_settings(pair, settings->second);
+    if (pair.here != nullptr && pair.change.configs) {
+      Restrictions restrictions;
+      add_restrictions(copied_settings(*image_, pair.change.topic), pair.change, restrictions);
+      const auto prepared = co_await pass_.prepare_to_replace(std::move(restrictions));
+      if (!prepared) pair.change.configs.reset();
+      pass_.note(prepared);
+    }
     const bool is_needed = has_new_layout || pair.change.configs || pair.change.adopts || pair.has_new_id;
     if (is_needed && is_allowed(pair)) copies.push_back(std::move(pair.change));
   }

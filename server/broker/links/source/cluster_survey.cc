@@ -1,4 +1,4 @@
-#include "server/broker/links/driver/cluster_survey.h"
+#include "server/broker/links/source/cluster_survey.h"
 
 #include <algorithm>
 #include <map>

@@ -55,9 +55,13 @@ LinkResult<> check_aws_access(const BrokerConfig& broker, const ClientKeys& opti
 }  // namespace
 
 LinkResult<> check_link_access(const BrokerConfig& broker, const ConfigMap& settings) {
-  const auto read = LinkSettings::read(settings);
+  auto read = LinkSettings::read(settings);
   if (!read) return read.error();
-  if (!read->has_sasl) return {};
+  if (!read->secrets_file.empty()) {
+    if (auto allowed = check_link_url(broker, "source.secrets.file", "file:" + read->secrets_file); !allowed)
+      return allowed;
+  }
+  if (auto added = read->add_secrets_of_file(); !added || !read->has_sasl) return added;
   const ConfigMap keys = with_msk_as_oauth(read->client_keys);
   const auto login = read_client_login(keys, {});
   if (!login) return LinkError{"The login for the source is not valid: " + login.error().message, true};

@@ -7,6 +7,7 @@
 
 #include "server/broker/links/context/link_context.h"
 #include "server/broker/tenants/tenant_store.h"
+#include "server/metadata/links/link_configs.h"
 #include "server/metadata/system_topics.h"
 #include "server/tenancy/tenant/topic_id_cipher.h"
 
@@ -51,7 +52,10 @@ LinkResult<LinkNames> LinkNames::of(LinkContext& context, const LinkRecord& link
   LinkNames names(link, *settings);
   if (tenant != nullptr && settings->source_tenant.empty())
     names.cipher_ = std::make_shared<TopicIdCipher>(tenant->derive_key("topic ids"));
-  if (link.prefix.empty() && context.tenants() != nullptr) names.tenants_ = context.tenants()->table().last_set();
+  if (carries_tenants(link) && context.tenants() == nullptr)
+    return LinkError{"A link of all tenants needs muir.tenants.listeners on each broker.", true};
+  if (link.prefix.empty() && context.tenants() != nullptr && !carries_tenants(link))
+    names.tenants_ = context.tenants()->table().last_set();
   return names;
 }
 
@@ -60,11 +64,13 @@ LinkNames::LinkNames(const LinkRecord& link, const LinkSettings& settings, std::
       source_prefix_(link.source_prefix),
       topics_(settings.topics),
       groups_(settings.groups),
+      transactional_ids_(settings.transactional_ids),
       cipher_(std::move(cipher)) {}
 
 std::optional<std::string> LinkNames::renamed(std::string_view source) const {
   constexpr std::size_t kNameBytesMax = 32'767;  // The limit of a string in a record.
-  if (!source.starts_with(source_prefix_) || (tenants_ && tenants_->owner_of(source))) return std::nullopt;
+  if (!source.starts_with(source_prefix_) || (tenants_ && tenants_->owner_of(source)) || is_of_excluded_tenant(source))
+    return std::nullopt;
   source.remove_prefix(source_prefix_.size());
   if (prefix_.size() + source.size() > kNameBytesMax) return std::nullopt;
   return prefix_ + std::string(source);
@@ -84,7 +90,25 @@ std::optional<std::string> LinkNames::group(std::string_view source) const {
   return stored;
 }
 
-std::optional<std::string> LinkNames::transactional_id(std::string_view source) const { return renamed(source); }
+std::optional<std::string> LinkNames::transactional_id(std::string_view source) const {
+  auto stored = renamed(source);
+  if (!stored || !transactional_ids_.matches(source.substr(source_prefix_.size()))) return std::nullopt;
+  return stored;
+}
+
+// No prefix of a tenant begins with that of another.
+bool LinkNames::is_of_excluded_tenant(std::string_view name) const {
+  const auto after = excluded_.upper_bound(name);
+  return after != excluded_.begin() && name.starts_with(*std::prev(after));
+}
+
+void LinkNames::exclude_own_tenants(const LinkContext& context, const LinkRecord& link) {
+  if (!carries_tenants(link) || context.tenants() == nullptr) return;
+  const MetadataImagePtr image = context.image();
+  const ConfigMap& copied = mirrored_items(*image, link.name);
+  for (const auto& [name, entry] : context.tenants()->table().entries())
+    if (entry.tenant && !copied.contains(tenant_item(entry.tenant->prefix()))) exclude_tenant(entry.tenant->prefix());
+}
 
 Uuid LinkNames::topic_id(const Uuid& source) const { return cipher_ ? cipher_->to_stored(source) : source; }
 

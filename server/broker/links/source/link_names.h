@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -38,6 +39,17 @@ class LinkNames {
   bool has_transactional_id(std::string_view stored) const;
   std::string to_source(std::string_view stored) const;  // `stored` has the prefix.
 
+  // Leaves out the names of the tenant with this prefix.
+  void exclude_tenant(std::string prefix) { excluded_.insert(std::move(prefix)); }
+  bool is_of_excluded_tenant(std::string_view name) const;
+  // For a link of all tenants: leaves out those of this cluster that it has not copied.
+  void exclude_own_tenants(const LinkContext& context, const LinkRecord& link);
+
+  // These are true if only topics have a filter.  The link then has to find out which groups or ids belong to them.
+  bool infers_groups() const { return !topics_.matches_all() && !groups_.lists_included(); }
+  bool infers_transactional_ids() const { return !topics_.matches_all() && !transactional_ids_.lists_included(); }
+  bool lists_topics() const { return topics_.lists_included(); }
+
   const std::string& prefix() const { return prefix_; }
   const std::string& source_prefix() const { return source_prefix_; }
 
@@ -48,6 +60,8 @@ class LinkNames {
   std::string source_prefix_;
   LinkFilter topics_;
   LinkFilter groups_;
+  LinkFilter transactional_ids_;
+  std::set<std::string, std::less<>> excluded_;
   std::shared_ptr<TopicIdCipher> cipher_;
   std::shared_ptr<const TenantSet> tenants_;  // A link without a prefix leaves their names alone.  May be null.
 };

@@ -10,6 +10,7 @@
 #include "server/config/config_text.h"
 #include "server/config/endpoint.h"
 #include "server/config/key_values.h"
+#include "server/config/settings_file.h"
 #include "server/tenancy/tenant/tenant_settings.h"
 #include "server/transport/tokens/token_keys.h"
 #include "wire/base/closest_name.h"
@@ -24,6 +25,7 @@ std::span<const ConfigKey> link_keys() {
   using enum Importance;
   static constexpr ConfigKey kKeys[] = {
       {"acls.enable", BOOLEAN, "true", any_value(), MEDIUM},
+      {"failover.undo.ms", LONG, "3600000", between(0, 86'400'000), LOW},
       {"groups", STRING, "", any_value(), MEDIUM},
       {"groups.exclude", STRING, "", any_value(), MEDIUM},
       {"max.bytes.per.second", LONG, "0", between(0, 1e12), MEDIUM},
@@ -35,6 +37,7 @@ std::span<const ConfigKey> link_keys() {
       {"source.sasl.jaas.config", PASSWORD, kNull, any_value(), MEDIUM},
       {"source.sasl.kerberos.service.name", STRING, kNull, any_value(), MEDIUM},
       {"source.sasl.mechanism", STRING, kNull, any_value(), MEDIUM},
+      {"source.secrets.file", STRING, "", any_value(), MEDIUM},
       {"source.security.protocol", STRING, "PLAINTEXT", one_of_ignoring_case("PLAINTEXT,SSL,SASL_PLAINTEXT,SASL_SSL"),
        HIGH},
       {"source.ssl.cipher.suites", STRING, kNull, any_value(), LOW},
@@ -52,11 +55,15 @@ std::span<const ConfigKey> link_keys() {
       {"source.ssl.truststore.password", PASSWORD, kNull, any_value(), MEDIUM},
       {"source.ssl.truststore.type", STRING, kNull, any_value(), MEDIUM},
       {"source.tenant", STRING, "", any_value(), MEDIUM},
+      {"standby", BOOLEAN, "false", any_value(), MEDIUM},  // is_standby() has the default.
       {"switch.step.delay.ms", INT, "0", between(0, 600'000), LOW},
       {"tenant", STRING, "", any_value(), MEDIUM},
+      {"tenants.enable", BOOLEAN, "false", any_value(), MEDIUM},
       {"topics", STRING, "", any_value(), MEDIUM},
       {"topics.delete.enable", BOOLEAN, "true", any_value(), MEDIUM},
       {"topics.exclude", STRING, "", any_value(), MEDIUM},
+      {"transactional.ids", STRING, "", any_value(), MEDIUM},
+      {"transactional.ids.exclude", STRING, "", any_value(), MEDIUM},
   };
   return kKeys;
 }
@@ -118,7 +125,7 @@ LinkResult<> read_source_keys(const KeyValues& values, LinkSettings& link) {
   link.has_tls = protocol.ends_with("SSL");
   link.has_sasl = protocol.starts_with("SASL");
   // Without it, the login would be that of the broker's own JAAS file.
-  if (link.has_sasl && !ClientKeys{link.client_keys}.optional("sasl.jaas.config"))
+  if (link.has_sasl && link.secrets_file.empty() && !ClientKeys{link.client_keys}.optional("sasl.jaas.config"))
     return LinkError{fmt::format("source.sasl.jaas.config is missing: {} needs it.", protocol), true};
   return {};
 }
@@ -166,20 +173,38 @@ LinkResult<LinkSettings> LinkSettings::read(const ConfigMap& settings) {
   link.bytes_per_second_max = values->int64("max.bytes.per.second");
   link.state_bytes_max = values->int64("max.state.bytes");
   link.replication_factor = values->int16("replication.factor");
+  link.secrets_file = values->text("source.secrets.file");
+  link.undo_time = std::chrono::milliseconds{values->int64("failover.undo.ms")};
   link.copies_acls = values->boolean("acls.enable");
   link.copies_quotas = values->boolean("quotas.enable");
   link.deletes_topics = values->boolean("topics.delete.enable");
   link.refresh_interval = values->milliseconds("refresh.interval.ms");
   link.step_delay = values->milliseconds("switch.step.delay.ms");
   if (link.replication_factor == 0) return LinkError{"replication.factor must be at least 1.", true};
+  if (values->boolean("tenants.enable") && !link.tenant.empty())
+    return LinkError{"A link carries either one tenant or all of them.", true};
   if (const auto source = read_source_keys(*values, link); !source) return source.error();
   if (const auto checked = check_link_tenants(link); !checked) return checked.error();
-  for (const auto& [key, filter] : {std::pair("topics", &link.topics), std::pair("groups", &link.groups)}) {
+  for (const auto& [key, filter] : {std::pair("topics", &link.topics), std::pair("groups", &link.groups),
+                                    std::pair("transactional.ids", &link.transactional_ids)}) {
     auto parsed = LinkFilter::read(settings, key);
     if (!parsed) return parsed.error();
     *filter = std::move(*parsed);
   }
   return link;
+}
+
+// The messages do not quote the file.
+LinkResult<> LinkSettings::add_secrets_of_file() {
+  if (secrets_file.empty()) return {};
+  const auto file = read_settings_file(secrets_file);
+  if (!file) return LinkError{"The broker cannot use source.secrets.file: " + file.error().message, true};
+  for (const auto& [name, value] : file->keys) {
+    const ConfigKey* const key = find_link_key(std::string(kOfSource) + name);
+    if (key != nullptr && key->sensitive()) client_keys[name] = trim(value);
+  }
+  if (!has_sasl || ClientKeys{client_keys}.optional("sasl.jaas.config")) return {};
+  return LinkError{fmt::format("{} has no sasl.jaas.config.", secrets_file), true};
 }
 
 ConfigMap without_secrets(const ConfigMap& settings) {

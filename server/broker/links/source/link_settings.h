@@ -25,6 +25,7 @@ class LinkFilter {
 
   bool matches(std::string_view name) const;
   bool matches_all() const { return !included_ && !excluded_; }
+  bool lists_included() const { return included_ != nullptr; }
 
  private:
   std::shared_ptr<const re2::RE2> included_;  // Null: all names.
@@ -36,6 +37,9 @@ struct LinkSettings {
   // Reads no file.  Every error is final, and names the key.
   static LinkResult<LinkSettings> read(const ConfigMap& settings);
 
+  // Adds the passwords and keys of `secrets_file` to `client_keys`.  Blocks.
+  LinkResult<> add_secrets_of_file();
+
   std::vector<NodeAddress> bootstrap;
   ConfigMap client_keys;  // source.ssl.* and source.sasl.*, without `source.`
   bool has_tls = false;
@@ -45,6 +49,9 @@ struct LinkSettings {
   std::string source_tenant;
   LinkFilter topics;
   LinkFilter groups;
+  LinkFilter transactional_ids;
+  std::string secrets_file;
+  std::chrono::milliseconds undo_time{0};
 
   std::int64_t bytes_per_second_max = 0;  // For the whole link.  Zero: no limit.
   std::int64_t state_bytes_max = std::int64_t{256} << 20;

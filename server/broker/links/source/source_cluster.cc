@@ -27,7 +27,8 @@ constexpr std::size_t kAddressesPerCall = 5;
 constexpr std::chrono::seconds kBrokerTurn{30};
 constexpr std::int32_t kDebuggingReplica = -2;  // Gets the log end offset instead of the high watermark.
 
-LinkResult<std::shared_ptr<const NodeSecurity>> load_source_security(const LinkSettings& settings) {
+LinkResult<std::shared_ptr<const NodeSecurity>> load_source_security(LinkSettings settings) {
+  if (const auto added = settings.add_secrets_of_file(); !added) return added.error();
   NodeSecuritySettings security = read_client_tls(settings.client_keys, settings.has_tls);
   if (settings.has_sasl) {
     auto login = load_client_login(settings.client_keys, {});
@@ -320,6 +321,17 @@ Task<std::int64_t> SourceCluster::newest_producer_id() {
   for (const NodeId broker : brokers) requests.spawn("producer id", raise_to_new_producer(*this, broker, highest));
   co_await requests.close();
   co_return highest;
+}
+
+Task<LinkResult<std::map<std::string, std::int64_t>>> SourceCluster::producer_id_salts() {
+  LinkCall request{"", "salt", {}};
+  request.body.emplace_object()["all"] = "true";
+  const LinkReply reply = co_await call_link(std::move(request));
+  if (!reply)
+    co_return LinkError{"The source does not tell the salts of producer ids. " + reply.error().message,
+                        reply.error().is_final};
+  if (!reply->is_object()) co_return LinkError{"A link of all tenants needs this release of Muir at the source.", true};
+  co_return from_link_json<std::map<std::string, std::int64_t>>(*reply);
 }
 
 }  // namespace muir::server

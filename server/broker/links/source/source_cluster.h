@@ -81,6 +81,8 @@ class SourceCluster final : public ClusterClient, public std::enable_shared_from
   Task<LinkResult<std::int16_t>> version_of(NodeId node, wire::ApiKey api);
 
   Task<LinkReply> call_link(LinkCall link_call);
+  // Returns the salts of the tenants of a Muir, by their prefixes.
+  Task<LinkResult<std::map<std::string, std::int64_t>>> producer_id_salts();
 
   // Refreshes the topics, and returns the log end offset and the leader epoch of each of their partitions, from its
   // leader.  Fails unless it has all.

@@ -86,17 +86,31 @@ void visit_pending(const StateTable& table, Visit visit) {
 
 template <class Value>
 void add_members(const StateSection& section, std::string_view group, std::vector<LinkedMember>& members) {
-  const auto add = [&](const auto& member) {
-    members.push_back({std::string(group), std::string(member.client_id), std::string(member.client_host)});
+  const auto add = [&](const auto& member, std::string_view id) {
+    members.push_back(
+        {std::string(group), std::string(member.client_id), std::string(member.client_host), std::string(id)});
   };
   for (const auto& [key, entry] : section.entries_of(group, Value::kApiKey)) {
     const auto value = decode_value<Value>(as_bytes(entry.value));
     if (!value) continue;
     if constexpr (std::is_same_v<Value, wire::GroupMetadataValue>) {
-      std::ranges::for_each((*value)->members, add);
+      for (const auto& member : (*value)->members) add(member, member.member_id);
     } else {
-      add(**value);
+      wire::Reader rest(as_bytes(EntryKey::of(key).rest));
+      add(**value, rest.read_text(rest.read_uint16()));
     }
+  }
+}
+
+void add_all_members(const StateSection& section, std::string_view id, std::vector<LinkedMember>& found) {
+  add_members<wire::GroupMetadataValue>(section, id, found);
+  add_members<wire::ConsumerGroupMemberMetadataValue>(section, id, found);
+  add_members<wire::ShareGroupMemberMetadataValue>(section, id, found);
+  add_members<wire::StreamsGroupMemberMetadataValue>(section, id, found);
+  for (const auto& [key, entry] : section.entries_of(id, EntryKey::kRejoiningMember)) {
+    const std::size_t host_end = entry.value.find('\0');
+    found.push_back({std::string(id), entry.value.substr(host_end + 1), entry.value.substr(0, host_end),
+                     std::string(EntryKey::of(key).rest)});
   }
 }
 
@@ -153,6 +167,10 @@ LinkedGroup LinkedState::group(std::string_view id) const {
     }
   }
   found.pending = pending_offsets_of(*section, id);
+  found.has_other_offsets = !section->entries_of(id, EntryKey::kOtherOffset).empty();
+  std::vector<LinkedMember> members;
+  add_all_members(*section, id, members);
+  found.has_members = !members.empty();
   return found;
 }
 
@@ -160,14 +178,7 @@ std::vector<LinkedMember> LinkedState::members() const {
   std::vector<LinkedMember> found;
   for (const StateSection* const section : table_.sections(FollowedTopic::groups)) {
     for (const std::string_view id : section->names()) {
-      add_members<wire::GroupMetadataValue>(*section, id, found);
-      add_members<wire::ConsumerGroupMemberMetadataValue>(*section, id, found);
-      add_members<wire::ShareGroupMemberMetadataValue>(*section, id, found);
-      add_members<wire::StreamsGroupMemberMetadataValue>(*section, id, found);
-      for (const auto& [key, entry] : section->entries_of(id, EntryKey::kRejoiningMember)) {
-        const std::size_t host_end = entry.value.find('\0');
-        found.push_back({std::string(id), entry.value.substr(host_end + 1), entry.value.substr(0, host_end)});
-      }
+      add_all_members(*section, id, found);
     }
   }
   std::ranges::sort(found, {}, &LinkedMember::group);

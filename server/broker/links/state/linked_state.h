@@ -25,6 +25,8 @@ struct LinkedGroup {
   std::vector<CoordinatorRecord> records;  // All but offsets.  They are of one type of group.
   std::vector<CoordinatorRecord> offsets;
   std::vector<LinkedPendingOffsets> pending;  // In the order of the source's log.  A producer can occur twice.
+  bool has_other_offsets = false;  // In topics that are not copied.  Known only if the link infers its groups.
+  bool has_members = false;
 };
 
 struct LinkedTransaction {
@@ -44,6 +46,7 @@ struct LinkedMember {
   std::string group;
   std::string client_id;
   std::string host;
+  std::string id;
 };
 
 // The groups and transactions of a link's source, with the names and ids of this cluster.  It is a view of a table, and

@@ -176,6 +176,24 @@ std::optional<StateChange> rename_state_record(const LinkNames& names, FollowedT
   return StateChange{parts.text(), StateEntry{std::move(value), record.timestamp}};
 }
 
+std::optional<StateChange> other_offset_of(const LinkNames& names, const wire::RecordView& record) {
+  constexpr std::size_t kRestBytesMax = sizeof(std::int16_t) + kTopicNameBytesMax + sizeof(std::int32_t);
+  wire::Reader key(record.key.value_or(ByteView()));
+  const std::int16_t type = key.read_int16();
+  if (type < 0 || type > EntryKey::kOffset) return std::nullopt;
+  const std::string_view source_group = key.read_text(key.read_uint16());
+  const std::string_view rest = key.read_text(key.remaining());
+  wire::Reader partition(as_bytes(rest));
+  const std::string_view topic = partition.read_text(partition.read_uint16());
+  if (!key.ok() || !partition.ok() || rest.size() > kRestBytesMax || is_never_copied(topic) || names.topic(topic))
+    return std::nullopt;
+  const auto group = names.group(source_group);
+  if (!group) return std::nullopt;
+  StateChange change{EntryKey{*group, EntryKey::kOtherOffset, rest}.text(), std::nullopt};
+  if (record.value) change.entry = StateEntry{"1"};
+  return change;
+}
+
 void undo_producer_alias(StateChange& change, std::int64_t salt) {
   if (salt == 0 || !change.entry || EntryKey::of(change.key).type != EntryKey::kPendingOffset) return;
   PendingValue value = PendingValue::of(change.entry->value);

@@ -19,6 +19,9 @@ inline constexpr std::size_t kStateValueBytesMax = 8 << 20;
 std::optional<StateChange> rename_state_record(const LinkNames& names, FollowedTopic topic,
                                                const wire::RecordView& record, ProducerIdAndEpoch transaction = {});
 
+// Returns the entry that notes an offset of a group of the link in a topic that it does not copy.
+std::optional<StateChange> other_offset_of(const LinkNames& names, const wire::RecordView& record);
+
 // A Muir source stores the pending offsets of an imported tenant under an alias: salted_producer_id().
 inline constexpr std::int64_t kProducerAliasBit = std::int64_t{1} << 62;
 inline bool is_producer_alias(std::int64_t id) { return id >= kProducerAliasBit; }

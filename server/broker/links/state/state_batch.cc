@@ -79,7 +79,13 @@ class StateBatchDecoder {
 
   LinkResult<> add(const wire::RecordView& record, std::int16_t producer_epoch, StateBatch& batch) {
     if (is_cancelled_) return LinkError{"the work was interrupted"};
-    auto change = rename_state_record(names_, topic_, record, {ProducerId{batch.producer_id}, producer_epoch});
+    if (topic_ == FollowedTopic::groups && names_.infers_groups()) {
+      if (auto added = add(other_offset_of(names_, record), batch); !added) return added;
+    }
+    return add(rename_state_record(names_, topic_, record, {ProducerId{batch.producer_id}, producer_epoch}), batch);
+  }
+
+  LinkResult<> add(std::optional<StateChange> change, StateBatch& batch) {
     if (!change) return {};
     const std::size_t size = entry_bytes(change->key, change->entry ? change->entry->value : std::string_view());
     bytes_ += size;

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "server/broker/links/state/state_requests.h"
+#include "server/broker/links/state/wave_check.h"
 
 namespace muir::server {
 namespace {
@@ -159,6 +160,7 @@ Task<std::vector<LinkFinding>> check_state(LinkContext& context, SourceCluster& 
   const auto names = LinkNames::of(context, link);
   LinkResult<> done = names.error();
   if (names) done = co_await check.run(*names);
+  if (done) done = co_await check_wave(source, *names, findings);
   if (!done)
     findings.push_back({LinkSeverity::warning, "state-unchecked", "",
                         "Groups and transactions were not checked. " + done.error().message});

@@ -3,10 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/coordinator/group/group_record.h"
+#include "server/coordinator/machine/record_coding.h"
+
 namespace muir::server {
 
-StateCursor::StateCursor(FollowedTopic topic, StateTable::Part& part, std::uint32_t scope)
-    : topic_(topic), part_(part), position_(part.position.value_or(StatePosition())) {
+StateCursor::StateCursor(FollowedTopic topic, StateTable::Part& part, std::uint32_t scope, bool keeps_offsets)
+    : keeps_offsets_(keeps_offsets), topic_(topic), part_(part), position_(part.position.value_or(StatePosition())) {
   if (std::exchange(position_.scope, scope) != scope) restart(0);
 }
 
@@ -40,6 +43,10 @@ Task<bool> StateCursor::take(StateBatch& batch, TurnBudget& budget) {
     restart(0);
     co_return false;
   }
+  for (const StateChange& change : batch.changes) {
+    if (rebuilt_ && keeps_offsets_ && !change.entry && part_.section.entries().contains(change.key))
+      deleted_.insert(change.key);
+  }
   StateSection& section = rebuilt_ ? *rebuilt_ : part_.section;
   co_await apply_state_batch(batch, section, budget);
   position_.next_offset = batch.end_offset;
@@ -50,9 +57,26 @@ Task<bool> StateCursor::take(StateBatch& batch, TurnBudget& budget) {
 
 Task<void> StateCursor::finish() {
   if (!rebuilt_ || !is_done()) co_return;
+  if (keeps_offsets_ && part_.position && part_.position->scope == position_.scope) co_await keep_newer_offsets();
+  deleted_.clear();
   co_await part_.section.replace_by(*rebuilt_);
   rebuilt_.reset();
   part_.position = position_;
+}
+
+Task<void> StateCursor::keep_newer_offsets() {
+  const auto time_of = [](const StateEntry& entry) {
+    const auto offset = decode_value<wire::OffsetCommitValue>(as_bytes(entry.value));
+    return offset ? (*offset)->commit_timestamp : 0;
+  };
+  TurnBudget budget;
+  for (const auto& [key, old] : part_.section.entries()) {
+    if (budget.is_spent(1)) co_await budget.next();
+    if (EntryKey::of(key).type != EntryKey::kOffset || old.value.empty()) continue;
+    const auto found = rebuilt_->entries().find(key);
+    if (found == rebuilt_->entries().end() ? !deleted_.contains(key) : time_of(found->second) < time_of(old))
+      rebuilt_->set(key, old);
+  }
 }
 
 }  // namespace muir::server

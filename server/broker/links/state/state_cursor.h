@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 
 #include "server/broker/links/state/state_batch.h"
 #include "server/broker/links/state/state_table.h"
@@ -15,8 +16,8 @@ namespace muir::server {
 // old one stays until that is complete.  It does no I/O.
 class StateCursor {
  public:
-  // `part` outlives the cursor.
-  StateCursor(FollowedTopic topic, StateTable::Part& part, std::uint32_t scope);
+  // `part` outlives the cursor.  With `keeps_offsets`, only a tombstone or a later commit replaces an offset.
+  StateCursor(FollowedTopic topic, StateTable::Part& part, std::uint32_t scope, bool keeps_offsets = false);
 
   // Begins to read up to `end`, and up to the next high watermark that the leader reports.
   void begin_pass(std::int32_t leader_epoch, std::int64_t end);
@@ -40,6 +41,10 @@ class StateCursor {
   bool should_save() const { return part_.unsaved.bytes >= StateTable::kAtomicBytesMax / 2; }
 
  private:
+  Task<void> keep_newer_offsets();
+
+  const bool keeps_offsets_;
+  std::set<std::string> deleted_;  // The keys of the old section for which the new one has seen a tombstone.
   const FollowedTopic topic_;
   StateTable::Part& part_;
   StatePosition position_;

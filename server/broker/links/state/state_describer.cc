@@ -200,7 +200,6 @@ template <class Group>
 Task<void> StateDescriber::add_offsets(std::string_view id, const Group& group) {
   if (!accepts(id, group.error_code)) co_return;
   for (const auto& topic : group.topics) {
-    if (!session_.names.topic(topic.name)) continue;
     for (const auto& one : topic.partitions) {
       if (!accepts(id, one.error_code) || one.committed_offset < 0) continue;
       const wire::OffsetCommitValue value{.offset = one.committed_offset,
@@ -307,8 +306,10 @@ bool StateDescriber::has_all(const Chunk& chunk, std::size_t count) {
 
 void StateDescriber::add(FollowedTopic topic, const CoordinatorRecord& record) {
   if (!outcome_) return;
-  auto change =
-      rename_state_record(session_.names, topic, {.key = ByteView(record.key), .value = ByteView(*record.value)});
+  const wire::RecordView view{.key = ByteView(record.key), .value = ByteView(*record.value)};
+  auto change = rename_state_record(session_.names, topic, view);
+  if (!change && topic == FollowedTopic::groups && session_.names.infers_groups())
+    change = other_offset_of(session_.names, view);
   if (change) (topic == FollowedTopic::shares ? shares_ : main_).apply(std::move(*change));
   check_limits();
 }

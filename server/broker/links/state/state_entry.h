@@ -38,6 +38,7 @@ std::size_t entry_bytes(std::string_view key, std::string_view value);
 // the entries of a group are adjacent.
 struct EntryKey {
   static constexpr std::int16_t kOffset = 1;
+  static constexpr std::int16_t kOtherOffset = 0x7ffd;  // The rest is that of an offset in a topic that is not copied.
   static constexpr std::int16_t kRejoiningMember = 0x7ffe;  // The rest is its id; the value has its host and client id.
   static constexpr std::int16_t kPendingOffset = 0x7fff;  // The rest is that of an offset, and the batch's producer id.
 

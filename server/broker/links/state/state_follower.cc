@@ -97,14 +97,22 @@ Task<LinkResult<>> StateFollower::freeze() {
   co_return saved;
 }
 
-Task<LinkResult<bool>> StateFollower::catch_up(LinkRecord link) {
+Task<LinkResult<bool>> StateFollower::catch_up(LinkRecord link, const std::optional<std::set<std::string>>& ids) {
+  const auto own_transactions = [&] {
+    std::vector<TransactionMetadata> own;
+    for (LinkedTransaction& one : ids ? state_.transactions() : std::vector<LinkedTransaction>()) {
+      one.metadata.last_update_ms = 0;  // A description has its own time.
+      if (ids->contains(one.id)) own.push_back(std::move(one.metadata));
+    }
+    return own;
+  };
   const std::uint64_t turn = interrupt();
   co_await lock();
-  const std::uint64_t before = store_->table().commits();
+  const auto before = std::pair(store_->table().commits(!ids), own_transactions());
   const auto done = co_await read(turn, link, true);
   // Descriptions have the offsets of a transaction only when it is complete.
-  const bool has_changed =
-      store_->table().commits() != before || (!state_.has_exact_groups() && state_.has_prepared_commit());
+  const bool has_changed = std::pair(store_->table().commits(!ids), own_transactions()) != before ||
+                           (!state_.has_exact_groups() && state_.has_prepared_commit());
   if (done) log_info("Caught up with groups and transactions", field("link", link.name), field("ms", lag_ms()));
   unlock();
   if (!done) co_return done.error();

@@ -4,6 +4,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "server/broker/links/context/link_context.h"
@@ -37,8 +38,8 @@ class StateFollower {
   Task<LinkResult<>> freeze();
 
   // Reads up to the source's present ends, persists the table, and leaves it frozen.  Returns whether offsets or
-  // transactions have changed, or are about to.
-  Task<LinkResult<bool>> catch_up(LinkRecord link);
+  // transactions have changed, or are about to.  If there are `ids`, other transactions do not count.
+  Task<LinkResult<bool>> catch_up(LinkRecord link, const std::optional<std::set<std::string>>& ids);
 
   // Replaces a document of any size, atomically.  After a failure that may still happen.
   Task<LinkResult<>> save(std::string name, std::string text);

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "server/broker/links/context/adoption.h"
+#include "server/broker/links/source/source_losses.h"
 #include "server/broker/links/state/linked_state.h"
 #include "server/broker/links/state/state_describer.h"
 #include "server/broker/links/state/state_requests.h"
@@ -16,8 +18,11 @@ std::uint32_t state_scope_of(const LinkRecord& link) {
   std::string text =
       fmt::format("{}\n{}\n{}\n{}\n", link.source_cluster_id, link.generation, link.prefix, link.source_prefix);
   for (const auto& [key, value] : link.settings) {
-    if (key.starts_with("topics") || key.starts_with("groups")) text += fmt::format("{}={}\n", key, value);
+    if (key.starts_with("topics") || key.starts_with("groups") || key.starts_with("transactional"))
+      text += fmt::format("{}={}\n", key, value);
+    if (key == "topics" || key == "topics.exclude") text += "other offsets\n";  // Earlier releases left them out.
   }
+  if (const auto loss = link.notes.find(kAcceptedLossNote); loss != link.notes.end()) text += loss->second;
   return std::max(wire::crc32c(as_bytes(text)), 1U);
 }
 
@@ -60,8 +65,27 @@ Task<LinkResult<>> StateReader::connect() {
   co_return co_await refresh_state_topics(*session_.source);
 }
 
+// A source that has lost data has restarted.  That fails a pass, or changes the leaders of its groups.
+Task<LinkResult<>> StateReader::check_for_losses() {
+  SourceCluster& source = *session_.source;
+  std::string leaders;
+  if (const SourceTopic* const topic = source.layout().topic(topic_name_of(FollowedTopic::groups))) {
+    for (const SourcePartition& one : topic->partitions) leaders += fmt::format("{} ", one.leader_epoch);
+    if (!leaders.empty()) leaders += topic->id.to_string();
+  }
+  const bool is_known = std::exchange(checked_leaders_, leaders) == leaders && !leaders.empty();
+  if (is_known || LinkedState(session_.store.table()).group_count() == 0) co_return LinkResult<>();
+  auto done = co_await source.refresh();
+  if (done) done = co_await check_source_is_whole(session_.context, source, session_.link);
+  if (done) done = co_await refresh_state_topics(source);  // The list of all topics lacks the denied ones.
+  co_return done;
+}
+
 Task<LinkResult<>> StateReader::read(bool is_final) {
   auto outcome = co_await connect();
+  if (!outcome && session_.source && !session_.source->settings().secrets_file.empty()) cancel();  // It is read again.
+  if (outcome && !is_final) outcome = co_await check_for_losses();
+  const std::string leaders = std::exchange(checked_leaders_, "");
   if (!outcome) co_return outcome;
   std::vector<std::string> exact;
   for (const FollowedTopic topic : kFollowedTopics) {
@@ -76,6 +100,7 @@ Task<LinkResult<>> StateReader::read(bool is_final) {
     const auto done = co_await read_topic(topic, *ends);
     if (outcome) outcome = done;
   }
+  if (outcome) checked_leaders_ = leaders;
   co_return outcome ? check_readable() : outcome;
 }
 

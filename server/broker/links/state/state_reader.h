@@ -30,11 +30,13 @@ class StateReader {
 
  private:
   Task<LinkResult<>> connect();
+  Task<LinkResult<>> check_for_losses();
   Task<LinkResult<>> read_topic(FollowedTopic topic, const SourceEnds& ends);
   LinkResult<> check_readable() const;
 
   StateSession session_;
   std::array<StateTopicReader, kFollowedTopics.size()> topics_;
+  std::string checked_leaders_;  // Empty after a failed pass.
 };
 
 }  // namespace muir::server

@@ -78,7 +78,8 @@ void StateSection::set(std::string key, std::optional<StateEntry> entry) {
   const bool exists = at != entries_.end() && at->first == key;
   if (exists ? entry == at->second : !entry) return;
   const std::int16_t type = EntryKey::of(key).type;
-  if (topic_ == FollowedTopic::transactions || type == EntryKey::kOffset || type == EntryKey::kPendingOffset)
+  if (topic_ == FollowedTopic::transactions || type == EntryKey::kOffset ||
+      (type == EntryKey::kPendingOffset && EntryKey::of(key).name))
     ++commits_;
   if (unsaved_ != nullptr) {
     (entry ? unsaved_->removed : unsaved_->written).erase(key);

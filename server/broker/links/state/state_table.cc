@@ -76,9 +76,10 @@ std::size_t StateTable::bytes_without(FollowedTopic topic) const {
   return bytes;
 }
 
-std::uint64_t StateTable::commits() const {
+std::uint64_t StateTable::commits(bool counts_transactions) const {
   std::uint64_t count = 0;
-  for (const auto& [id, one] : parts_) count += one.section.commits();
+  for (const auto& [id, one] : parts_)
+    if (counts_transactions || id.first != FollowedTopic::transactions) count += one.section.commits();
   return count;
 }
 

@@ -53,7 +53,7 @@ class StateTable {
   std::optional<std::int64_t> described_ms(FollowedTopic topic) const;
 
   std::size_t bytes_without(FollowedTopic topic) const;
-  std::uint64_t commits() const;
+  std::uint64_t commits(bool counts_transactions = true) const;
 
   // Returns the next batch for the link's topic, or no records if everything is saved.
   std::vector<CoordinatorRecord> take_unsaved();

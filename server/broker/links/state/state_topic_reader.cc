@@ -7,6 +7,7 @@
 
 #include "server/broker/links/state/record_renaming.h"
 #include "server/broker/links/state/state_requests.h"
+#include "server/coordinator/host/record_cost.h"
 #include "server/replica/partitions/special_timestamp.h"
 #include "server/runtime/log.h"
 #include "server/runtime/pool.h"
@@ -57,7 +58,8 @@ void StateTopicReader::begin_pass(const SourceEnds& ends) {
   }
   for (std::int32_t index = 0; index < std::ssize(partitions); ++index) {
     if (index == std::ssize(cursors_))
-      cursors_.emplace_back(topic_, session_.store.table().part(topic_, index), session_.scope);
+      cursors_.emplace_back(topic_, session_.store.table().part(topic_, index), session_.scope,
+                            topic_ == FollowedTopic::groups && is_standby(session_.link));
     StateCursor& cursor = cursors_[index];
     if (cursor.is_rebuilding() && session_.now() > read_at_[index] + kRebuildPauseMax) cursor.restart(0);
     const auto end = ends.find({name_, index});
@@ -174,7 +176,18 @@ Task<LinkResult<>> StateTopicReader::undo_aliases(StateBatch& batch) {
       co_return LinkError{"The source does not tell the salt of the tenant's producer ids. " + reply.error().message};
     if (!read_link_json(*reply, salt_)) co_return LinkError{"The source has sent a salt that is not a number."};
   }
-  for (StateChange& change : batch.changes) undo_producer_alias(change, salt_);
+  for (StateChange& change : batch.changes) {
+    if (const auto group = EntryKey::of(change.key).name; group && carries_tenants(session_.link)) {
+      const std::string_view prefix = tenant_prefix_in(*group);
+      if (!salts_.contains(std::string(prefix))) {
+        auto salts = co_await session_.source->producer_id_salts();
+        if (!salts) co_return salts.error();
+        salts_ = std::move(*salts);
+      }
+      salt_ = salts_[std::string(prefix)];
+    }
+    undo_producer_alias(change, salt_);
+  }
   co_return LinkResult<>();
 }
 

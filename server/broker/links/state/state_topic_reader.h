@@ -47,6 +47,7 @@ class StateTopicReader {
   std::deque<StateCursor> cursors_;  // By partition.
   std::vector<Instant> read_at_;     // By partition.
   std::int64_t salt_ = 0;
+  std::map<std::string, std::int64_t> salts_;  // By prefix, for a link of all tenants.
 
   // These belong to one pass.
   std::map<std::int32_t, LinkError> failures_;
