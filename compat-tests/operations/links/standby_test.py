@@ -67,6 +67,8 @@ class Standby(unittest.TestCase):
     def test_an_older_source_removes_nothing(self) -> None:
         linked = self.start(m.FAST | {"standby": "true"}, source_settings=m.AUTHORIZER, destination_settings=m.AUTHORIZER)
         self.restore_older_source(linked)
+        commit(linked.source, "billing", "orders", 2)
+        self.assertIn("has lost", linked.try_link("switch", "--yes", "--no-proxy").stderr)
         standby = linked.destination
         self.assertEqual(m.acls(standby), {("alice", "orders")})
         self.assertIn("orders-0", str(linked.link("failover", "--yes")["warnings"]))
@@ -77,7 +79,8 @@ class Standby(unittest.TestCase):
     def test_the_operator_accepts_a_loss(self) -> None:
         linked = self.start(m.FAST | {"standby": "true"}, source_settings=m.AUTHORIZER, destination_settings=m.AUTHORIZER)
         self.restore_older_source(linked)
-        linked.link("resume", "--accept-loss")
+        self.assertIn("Add --yes", linked.try_link("resume", "--accept-loss").stderr)
+        linked.link("resume", "--accept-loss", "--yes")
         linked.switch()
         linked.assert_same_batches()
         self.assertEqual([committed(linked.destination, group, "orders") for group in ("billing", "audit")], [1, -1])
@@ -124,7 +127,8 @@ class Standby(unittest.TestCase):
         source.nodes[0].kill()
         with logs.stopped(standby.nodes[0]):
             pass
-        self.assertEqual(len(linked.link("failover", "--yes")["warnings"]), 4)
+        warnings = linked.link("failover", "--yes")["warnings"]
+        self.assertEqual(len(warnings), 5, warnings)  # The quota has two rates.
         self.assertEqual((m.acls(standby), m.quotas(standby)), ({("alice", "orders")}, {}))
         standby.produce("orders", [b"three"])
 
@@ -147,6 +151,7 @@ class Standby(unittest.TestCase):
             self.assertTrue(linked.link("drill", "--yes")["is_drill"])
             self.assertEqual(committed(standby, "billing", "orders"), 1)
             commit(standby, "billing", "orders", standby.produce("orders", [b"drill"]))
+            commit(standby, "fresh", "orders", standby.end("orders"))
             Producer(standby, "rehearsal").send("orders")
             self.assertEqual(logs.delete_records(standby, "orders", 1), "POLICY_VIOLATION")
             self.assertIn("drill", standby.try_muir("topic", "delete", "orders", "--yes").stderr)
@@ -158,7 +163,7 @@ class Standby(unittest.TestCase):
             self.assertEqual(linked.link("drill", "--end", "--yes")["phase"], "copying")
             logs.wait_for_same_files(linked, "orders") if not loses_source else linked.link("failover", "--yes")
         await_log(standby, "orders", "rrr")
-        self.assertEqual([committed(standby, group, "orders") for group in ("billing", "own-reader")], [1, 2])
+        self.assertEqual([committed(standby, group, "orders") for group in ("billing", "own-reader", "fresh")], [1, 2, 3])
 
     def test_a_failover_skips_an_offline_partition_and_finishes_it_later(self) -> None:
         linked = self.start(STANDBY | {"replication.factor": "1"}, destination_nodes=3, controllers=1)

@@ -73,6 +73,14 @@ JsonResult run_status(LinkClient& client, const LinkArguments& given) {
 }
 
 JsonResult run_phase_change(LinkClient& client, const LinkArguments& given) {
+  if (given.accepts_loss && !given.is_confirmed) {
+    const auto status = client.status(given.name);
+    if (!status) return status.error();
+    for (const std::string& problem : status->problems) print_notice("muir", problem);
+    return invalid_argument(
+        "This would discard here all that the source lacks when the link next reads it. This cluster may have the only "
+        "copy. Add --yes to do it.");
+  }
   return as_json(
       client.change({given.name, given.verb, to_link_json(LinkDefinition{.accepts_loss = given.accepts_loss})}));
 }
@@ -236,9 +244,10 @@ void add_copying_verbs(const LinkVerbs& to) {
          {"status", "Show the lag and the remaining time of a link, or list all", "muir link status move --wait"})
       .add_flag("--wait", to.given->waits, "Wait until the lag is small and no problem is left");
   to.add(run_phase_change, show_phase, {"pause", "Stop copying for a while", "muir link pause move"});
-  to.add(run_phase_change, show_phase, {"resume", "Continue copying", "muir link resume move"})
-      .add_flag("--accept-loss", to.given->accepts_loss,
-                "Discard here the records, offsets and topics that the source has lost");
+  const Command resume = to.add(run_phase_change, show_phase, {"resume", "Continue copying", "muir link resume move"});
+  resume.add_flag("--yes", to.given->is_confirmed, "Confirm --accept-loss");
+  resume.add_flag("--accept-loss", to.given->accepts_loss,
+                  "Discard here the records, offsets and ACLs that the source has lost");
 }
 
 void add_switch_options(const Command& command, SwitchOptions& options) {

@@ -254,7 +254,6 @@ void show_promotion(const json::value& result, Report& report) {
   report.add_table(rows_of(promotion.ends), columns);
   add_cut_offsets(promotion.cut_offsets, report);
   add_transactions(result.at("transactions"), report);
-  for (const std::string& warning : promotion.warnings) report.add_sentence("Warning: " + warning);
 }
 
 void show_drill(const json::value& result, Report& report) {
@@ -278,7 +277,8 @@ void show_reversal(const json::value& result, Report& report) {
         {{"TOPIC", "topic"}, {"PARTITION", "partition"}, {"FROM", "begin"}, {"END", "end"}, {"OFFSETS", "count"}});
   }
   if (!plan.kept_topics.empty())
-    report.add_sentence("These topics stay, because the other cluster lacks them: " + join(plan.kept_topics, ", "));
+    report.add_sentence("These topics stay, because the other cluster lacks them or has other topics of their names: " +
+                        join(plan.kept_topics, ", "));
   report.add_sentence(result.at("is_dry_run").as_bool()
                           ? "It also deletes the link's groups and transactions here. Add --yes to do it."
                           : "Reversed the link. This cluster now copies from the other one.");

@@ -108,4 +108,15 @@ std::vector<const OffsetTable*> CommittedOffsets::tables() const {
   return all;
 }
 
+wire::OffsetCommitValue to_commit_value(const CommittedOffset& committed) {
+  wire::OffsetCommitValue value;
+  value.offset = committed.offset;
+  value.leader_epoch = committed.leader_epoch;
+  value.metadata = committed.metadata;
+  value.commit_timestamp = committed.commit_timestamp_ms;
+  value.expire_timestamp = committed.expire_timestamp_ms.value_or(-1);
+  value.topic_id = committed.topic_id;
+  return value;
+}
+
 }  // namespace muir::server

@@ -28,6 +28,8 @@ struct CommittedOffset {
   bool operator==(const CommittedOffset&) const = default;
 };
 
+wire::OffsetCommitValue to_commit_value(const CommittedOffset& committed);  // It views `committed`.
+
 // Committed offsets by group, topic and partition.
 class OffsetTable {
  public:

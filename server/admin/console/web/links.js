@@ -64,6 +64,7 @@ function summaryOf(status) {
 function reportCards(report) {
   return [
     report.may_lack_state && el("p", { class: "note warning" }, "The link had not finished its first pass. Topics, groups and transactions may be missing."),
+    ...(report.warnings ?? []).map((warning) => el("p", { class: "note warning" }, warning)),
     card(`Last offsets at the ${report.is_failover ? "failover" : "switch"}`, table([
       ...PARTITION_COLUMNS, numberColumn("End of the copy", "begin"),
       numberColumn("Last known end of the source", "end", (end) => format.integer(known(end))),

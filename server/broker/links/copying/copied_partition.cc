@@ -332,6 +332,11 @@ Task<LinkResult<>> CopiedPartition::append_piece(const CopyPiece& piece) {
   if (is_empty()) same_keys_at_ = host_.now();
   const std::int64_t producers_before = std::ssize(log().producers().producers());
   const auto appended = co_await partition_->copier().append(piece.bytes, leader_epoch_);
+  if (!appended && log().encryption() != nullptr && appended.error() != storage::Errc::unsupported_message_format) {
+    LinkError error = not_written(appended.error(), piece.begin);
+    if (error.is_final) error.message = "Check that this broker has the tenant's encryption key. " + error.message;
+    co_return error;
+  }
   if (!appended) co_return not_written(appended.error(), piece.begin);
   progress_.appended(piece, host_.link.phase != LinkPhase::copying, host_.now());
   unreplicated_bytes_ += piece.bytes.size();

@@ -71,13 +71,22 @@ void MissedDeletions::follow_transaction(const wire::BatchView& batch) {
   continued_[open->first] = marker && marker->is_abort;  // A commit may be that of a later transaction.
 }
 
+void MissedDeletions::settle_keys(const wire::BatchView& control) {
+  const auto keys = undecided_.extract(control.producer_id());
+  const auto marker = storage::EndTxnMarker::of(control);
+  if (keys && !(marker && marker->is_abort)) std::ranges::copy(keys.mapped(), std::back_inserter(source_keys_));
+}
+
 LinkResult<> MissedDeletions::read_source(ByteView batches, Offset& next) {
   return visit_batches(batches, next, [this](const wire::BatchView& batch) -> LinkResult<> {
-    if (source_keys_.size() + expiring_.size() > kSourceKeysMax) return too_many_keys();
+    if (source_key_count_ > kSourceKeysMax) return too_many_keys();
     follow_transaction(batch);
+    if (batch.is_control()) settle_keys(batch);
     return visit_records(batch, [&](const wire::RecordView& record) {
       if (!record.key) return;
-      if (record.value || !batch.has_delete_horizon()) return source_keys_.push_back(hash_of(*record.key));
+      ++source_key_count_;
+      auto& keys = batch.is_transactional() ? undecided_[batch.producer_id()] : source_keys_;
+      if (record.value || !batch.has_delete_horizon()) return keys.push_back(hash_of(*record.key));
       expiring_.emplace_back(hash_of(*record.key), batch.base_timestamp());
     });
   });
@@ -86,6 +95,7 @@ LinkResult<> MissedDeletions::read_source(ByteView batches, Offset& next) {
 void MissedDeletions::end_source(std::int64_t copied_by_ms) {
   for (const auto& [key, horizon_ms] : std::exchange(expiring_, {}))
     if (horizon_ms > copied_by_ms) source_keys_.push_back(key);
+  undecided_.clear();
   std::ranges::sort(source_keys_);
 }
 

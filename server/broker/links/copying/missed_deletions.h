@@ -57,6 +57,7 @@ class MissedDeletions {
   LinkResult<> visit_records(const wire::BatchView& batch, Visit visit);
   std::uint64_t hash_of(ByteView key) const;
   void follow_transaction(const wire::BatchView& batch);
+  void settle_keys(const wire::BatchView& control);
   void fill_before(const wire::BatchView& batch, Offset from, Offset end, OwnedBytes& out);
   LinkResult<> fill_within(const wire::BatchView& batch, OwnedBytes& out);
   void add_tombstones(wire::BatchBuilder& builder, Offset end, std::int64_t timestamp);
@@ -67,6 +68,8 @@ class MissedDeletions {
   storage::CleanedTransactions transactions_;
   std::map<ProducerId, bool> continued_;  // Whether the next batch of such a producer at the source is an abort.
   std::deque<std::uint64_t> source_keys_;
+  std::map<ProducerId, std::deque<std::uint64_t>> undecided_;  // These keys count once their transaction commits.
+  std::size_t source_key_count_ = 0;
   std::vector<std::pair<std::uint64_t, std::int64_t>> expiring_;  // Keys of tombstones, and their delete horizons.
   std::set<std::string, std::less<>> missed_;
   std::size_t missed_bytes_ = 0;

@@ -56,6 +56,10 @@ TEST(MissedDeletions, NothingIsAddedForKeysThatTheSourceStillHas) {
   EXPECT_EQ(continued(keyed_batch(0, "ab"), keyed_batch(7, "a.B"), {Offset{2}}), "7a 9B ");
 }
 
+TEST(MissedDeletions, AKeyOfAnOpenTransactionHidesNoDeletion) {
+  EXPECT_EQ(continued(keyed_batch(0, "a"), keyed_batch(2, "a", ProducerId{7}), {Offset{1}}), "1A 2a ");
+}
+
 TEST(MissedDeletions, ATransactionWhoseMarkerHasExpiredEndsBeforeTheNextOne) {
   const ProducerId id{7};
   const MissedDeletions::Copy here{Offset{2}, {{id, {Offset{1}}}}};

@@ -96,7 +96,8 @@ LinkReply LinkDrivers::serve_as_driver(const LinkCall& call) {
 Task<LinkReply> LinkDrivers::ask_driver(std::string link, std::string verb) {
   const NodeId driver = driver_of(*context_.image(), link);
   if (driver == kNoNode)
-    co_return LinkError{"No broker drives the link, because " + link_topic_name(link) + " has no leader."};
+    co_return LinkError{"No broker drives the link, because " + link_topic_name(link) +
+                        " has no leader. If that lasts, start one of its replicas: it has the offsets of the groups."};
   const std::chrono::milliseconds timeout = verb == "driver.findings" ? SourceCluster::kTimeout : kDriverTimeout;
   LinkCall call{std::move(link), std::move(verb), {}};
   co_return co_await context_.call(driver, std::move(call), timeout);

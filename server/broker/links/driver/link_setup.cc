@@ -53,7 +53,20 @@ Task<LinkResult<>> LinkSetup::try_settings() {
   if (!done || definition_.skips_check || about_source(link_.settings) == about_source(before_.settings))
     co_return done;
   link_.source_cluster_id = before_.source_cluster_id;
+  link_.prefix = before_.prefix;
+  link_.source_prefix = before_.source_prefix;
+  const auto login = link_.settings.find("source.sasl.jaas.config");
+  if (login != link_.settings.end() && std::ranges::count(before_.settings, *login) == 0 &&
+      link_.settings.contains("source.secrets.file"))
+    co_return LinkError{"The login comes from source.secrets.file. Change that file, or add --set source.secrets.file=",
+                        true};
   done = co_await connect();
+  const std::vector<TopicCopy> copies = copies_of(*context_.image(), link_.name);
+  const auto is_visible = [this](const TopicCopy& copy) {
+    return source_->layout().topic(copy.source_topic) != nullptr;
+  };
+  if (done && !copies.empty() && std::ranges::none_of(copies, is_visible))
+    done = LinkError{"The source shows none of the copied topics to this login."};
   if (done) co_return done;
   co_return LinkError{
       "The link keeps its settings, because the new ones fail (--no-check stores them anyway). " + done.error().message,

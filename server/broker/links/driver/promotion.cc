@@ -247,7 +247,9 @@ Task<LinkResult<>> Promotion::wipe(const LinkRecord& link) {
   if (ids || is_in_drill(link)) survey = co_await survey_cluster(driven_.context, link.name, options);
   if (!survey.gap.empty()) co_return LinkError{survey.gap};
   StateImport import(driven_.context, link, driven_.state.state(), survey.partitions, true, ids);
-  co_return co_await import.wipe();
+  std::vector<LinkRange> discarded;
+  if (is_in_drill(link)) discarded = seal_->report.ends;
+  co_return co_await import.wipe(std::move(discarded));
 }
 
 // Without a seal, the drill has released nothing.

@@ -167,7 +167,7 @@ LinkResult<> SwitchMachine::are_copies_complete() {
   for (const SurveyedPartition& copy : facts_.survey.partitions) {
     const auto name = [&] { return fmt::format("{}-{}", facts_.topic_of(copy), copy.partition); };
     const auto found = facts_.ends.find({copy.topic_id, copy.partition});
-    if (!copy.problem.empty()) return LinkError{fmt::format("{}: {}", name(), copy.problem)};
+    if (!copy.problem.empty()) return LinkError{fmt::format("{}: {}", name(), copy.problem), copy.is_lost_at_source};
     if (found == facts_.ends.end()) return LinkError{fmt::format("The source does not have {}.", name())};
     const SourceEnd& end = found->second;
     if (copy.high_watermark < end.offset)

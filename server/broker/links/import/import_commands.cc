@@ -106,6 +106,23 @@ void wipe_group(GroupMachine& machine, std::string_view group_id, const TopicTes
   }
 }
 
+void cut_offsets(GroupMachine& machine, const std::string& group_id, const std::map<TopicPartition, std::int64_t>& ends,
+                 Effects& effects) {
+  const OffsetTable::Topics* const topics = machine.offsets().stable().topics_of(group_id);
+  if (topics == nullptr) return;
+  for (const auto& [topic, partitions] : *topics) {
+    for (auto [partition, committed] : partitions) {
+      const auto end = ends.find({topic, partition});
+      if (end == ends.end() || committed.offset <= end->second) continue;
+      committed.offset = end->second;
+      committed.leader_epoch = -1;
+      effects.is_atomic = false;
+      effects.imported_ids.push_back(group_id);
+      effects.records.push_back(offset_commit_record(group_id, topic, partition, to_commit_value(committed)));
+    }
+  }
+}
+
 void import_share_states(const ShareStateMachine& machine, const ImportEntry& entry, Effects& effects) {
   effects.is_atomic = false;
   effects.imported_ids.push_back(entry.id);

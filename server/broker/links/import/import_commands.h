@@ -39,4 +39,8 @@ bool import_transaction(TransactionMachine& machine, const ImportEntry& entry, b
 bool wipe_transaction(const TransactionMachine& machine, std::string_view transactional_id,
                       const std::function<bool(const TopicPartition&)>& is_copy, Moment now, Effects& effects);
 
+// Moves the offsets of a group that lie beyond `ends` back to those.
+void cut_offsets(GroupMachine& machine, const std::string& group_id, const std::map<TopicPartition, std::int64_t>& ends,
+                 Effects& effects);
+
 }  // namespace muir::server

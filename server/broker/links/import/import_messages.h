@@ -83,8 +83,9 @@ struct ImportCall {
   std::string prefix;                       // For a link of all tenants: the call is about this one.
   // `import.wipe` removes only these ids, those of `producers`, and those with a transaction in a copy.
   std::optional<std::set<std::string>> ids;
+  std::vector<LinkRange> discarded;  // `import.wipe` moves the offsets of other groups to the beginning of these.
 };
-BOOST_DESCRIBE_STRUCT(ImportCall, (), (phase_version, is_failover, parts, producers, prefix, ids))
+BOOST_DESCRIBE_STRUCT(ImportCall, (), (phase_version, is_failover, parts, producers, prefix, ids, discarded))
 
 // A response is a list of these, one for each part.
 struct ImportReply {

@@ -29,6 +29,7 @@ Task<void> serve_import_part(const ServedImport& served, ImportPart& part, Impor
   if (error == wire::ErrorCode::NONE) co_return;
   failure =
       fmt::format("The step {} has failed in {}-{}: {}.", served.verb, topic->name.name, part.partition, name(error));
+  if (error == wire::ErrorCode::UNKNOWN_SERVER_ERROR) failure += " Its max.message.bytes may be too small.";
 }
 
 }  // namespace

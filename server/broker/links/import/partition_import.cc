@@ -170,10 +170,14 @@ void PartitionImport::wipe(Moment now, Effects& effects) {
   const TopicTest is_copy = copy_test_of(served_);
   const auto is_listed = [&ids = served_.request.ids](const std::string& id) { return !ids || ids->contains(id); };
   if (topic_ == kOffsetsTopic.name) {
+    std::map<TopicPartition, std::int64_t> ends;
+    for (const LinkRange& range : served_.request.discarded) ends[{range.topic, range.partition}] = range.begin;
     for (const GroupListing& group : machine<GroupMachine>().list(names.prefix())) {
       if (names.has_group(group.group_id) && is_listed(group.group_id))
         wipe_group(machine<GroupMachine>(), group.group_id, is_copy, names.infers_groups() && !served_.request.ids,
                    effects);
+      else
+        cut_offsets(machine<GroupMachine>(), group.group_id, ends, effects);
     }
     return;
   }

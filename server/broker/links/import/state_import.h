@@ -38,7 +38,7 @@ class StateImport {
 
   // Removes the link's groups, transactions and share state, after its topics have become copies.  After a drill these
   // are only the imported ones, and the transactional ids that have written to the copies.
-  Task<LinkResult<>> wipe();
+  Task<LinkResult<>> wipe(std::vector<LinkRange> discarded = {});
 
   // Returns the offsets that a promotion cuts, and the transactions that it ends.
   PromotionReport report() const;

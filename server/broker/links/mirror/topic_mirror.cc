@@ -97,7 +97,8 @@ bool TopicMirror::can_follow(Pair& pair) {
   const auto copy = find_copy(*image_, pair.here->id);
   change.adopts = !copy && pass_.is_reversing() && pair.here->id == change.topic_id;
   if (!change.adopts && (!copy || copy->link != pass_.link.name))
-    return refuse(change, "name-taken", "another topic here has its name. Delete that, or add it to topics.exclude.");
+    return refuse(change, "name-taken",
+                  "another topic here has its name. Save its records and delete it, or add it to topics.exclude.");
   if (copy && is_other_topic(*pair.there, *copy, *pair.here)) return false;  // mirror_deletions() has reported it.
   change.topic_id = pair.here->id;
   if (copy && change.source_id.is_zero()) change.source_id = copy->source_id;

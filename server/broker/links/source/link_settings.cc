@@ -177,7 +177,8 @@ LinkResult<LinkSettings> LinkSettings::read(const ConfigMap& settings) {
   link.undo_time = std::chrono::milliseconds{values->int64("failover.undo.ms")};
   link.copies_acls = values->boolean("acls.enable");
   link.copies_quotas = values->boolean("quotas.enable");
-  link.deletes_topics = values->boolean("topics.delete.enable");
+  link.deletes_topics = settings.contains("topics.delete.enable") ? values->boolean("topics.delete.enable")
+                                                                  : !is_standby({.settings = settings});
   link.refresh_interval = values->milliseconds("refresh.interval.ms");
   link.step_delay = values->milliseconds("switch.step.delay.ms");
   if (link.replication_factor == 0) return LinkError{"replication.factor must be at least 1.", true};

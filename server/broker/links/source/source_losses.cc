@@ -47,7 +47,7 @@ Task<LinkResult<>> check_source_is_whole(LinkContext& context, SourceCluster& so
   }
   if (survivors.empty())
     co_return LinkError{"The source shows none of the copied topics, so the link keeps its groups."};
-  if (!is_standby(link) || link.phase != LinkPhase::copying) co_return LinkResult<>();
+  if (!is_standby(link)) co_return LinkResult<>();
   const Clock& clock = context.shard().clock();
   const SurveyOptions options;
   for (const Instant deadline = clock.now() + kComparisonPatience;;) {
@@ -55,7 +55,7 @@ Task<LinkResult<>> check_source_is_whole(LinkContext& context, SourceCluster& so
     const auto compared = check_compared(*image, survey.partitions, source.layout(), survivors);
     if (compared) co_return compared;
     if (compared.error().is_final || source.is_closed() || clock.now() >= deadline)
-      co_return LinkError{compared.error().message};
+      co_return LinkError{compared.error().message, compared.error().is_final && link.phase != LinkPhase::copying};
     co_await sleep_until(clock.now() + kComparisonPause);
   }
 }

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "server/broker/links/context/adoption.h"
+#include "server/broker/links/source/cluster_survey.h"
 #include "server/broker/links/source/source_losses.h"
 #include "server/broker/links/state/linked_state.h"
 #include "server/broker/links/state/state_describer.h"
@@ -65,7 +66,8 @@ Task<LinkResult<>> StateReader::connect() {
   co_return co_await refresh_state_topics(*session_.source);
 }
 
-// A source that has lost data has restarted.  That fails a pass, or changes the leaders of its groups.
+// A source that has lost data has restarted.  That fails a pass, changes the leaders of its groups, or at least
+// interrupts the copiers.
 Task<LinkResult<>> StateReader::check_for_losses() {
   SourceCluster& source = *session_.source;
   std::string leaders;
@@ -73,7 +75,13 @@ Task<LinkResult<>> StateReader::check_for_losses() {
     for (const SourcePartition& one : topic->partitions) leaders += fmt::format("{} ", one.leader_epoch);
     if (!leaders.empty()) leaders += topic->id.to_string();
   }
-  const bool is_known = std::exchange(checked_leaders_, leaders) == leaders && !leaders.empty();
+  bool is_known = std::exchange(checked_leaders_, leaders) == leaders && !leaders.empty();
+  if (is_known && is_standby(session_.link)) {
+    const SurveyOptions options;
+    const ClusterSurvey survey = co_await survey_cluster(session_.context, session_.link.name, options);
+    is_known = std::ranges::none_of(
+        survey.partitions, [](const SurveyedPartition& copy) { return copy.is_lost_at_source || copy.is_retrying; });
+  }
   if (is_known || LinkedState(session_.store.table()).group_count() == 0) co_return LinkResult<>();
   auto done = co_await source.refresh();
   if (done) done = co_await check_source_is_whole(session_.context, source, session_.link);
