@@ -108,7 +108,8 @@ muir_library(server/kraft/quorum DEPENDS wire/base wire/codec wire/schema wire/r
 muir_library(server/kraft/controller DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime/metrics
              server/runtime server/config server/metadata server/errors server/kraft/quorum server/metadata/links
              TEST_DEPENDS storage/disk)
-muir_library(server/kraft/channel DEPENDS wire/base wire/codec wire/schema auth/acl server/runtime server/config
+muir_library(server/kraft/channel DEPENDS server/metadata/links
+             wire/base wire/codec wire/schema auth/acl server/runtime server/config
              server/metadata server/transport server/errors server/kraft/quorum server/kraft/controller)
 muir_library(server/replica/encryption DEPENDS wire/base wire/codec wire/record storage/disk storage/encryption
              storage/log storage/stores server/runtime server/runtime/http server/config server/tenancy/tenant
@@ -199,9 +200,12 @@ muir_library(server/broker/links/import DEPENDS wire/base wire/codec server/runt
              server/coordinator/consumer_group server/coordinator/share_state server/coordinator/share_group
              server/coordinator/streams_group server/coordinator/transaction server/coordinator/host
              server/broker/services server/broker/links/context server/broker/links/source server/broker/links/state)
-muir_library(server/broker/links DEPENDS server/runtime server/metadata server/metadata/links server/transport
+muir_library(server/broker/links DEPENDS server/replica/partitions
+             server/runtime server/metadata server/metadata/links server/transport
              server/kraft/channel server/request server/broker/services server/broker/tenants server/broker/links/context
              server/broker/links/copying server/broker/links/import server/broker/links/driver)
+muir_library(server/broker/deletions DEPENDS server/metadata server/metadata/links server/kraft/channel server/request
+             server/tenancy/tenant server/replica/partitions server/coordinator/host server/broker/services server/broker/links)
 muir_library(server/proxy/access DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime
              server/config server/metadata server/errors server/tenancy/tenant server/kraft/quorum server/request
              server/metadata/links TEST_DEPENDS server/tenancy/audit server/tenancy/quota LINK server_handlers)
@@ -235,7 +239,8 @@ muir_library(server/admin/traffic DEPENDS wire/base wire/schema server/runtime/m
 muir_library(server/admin/cruise_control DEPENDS wire/base wire/codec server/runtime/metrics server/runtime
              server/config server/metadata server/client/connection server/client/admin server/client/plugins
              server/client/records server/broker/services server/admin/metrics)
-muir_library(server/handlers/steps DEPENDS wire/base wire/codec wire/schema wire/record storage/log
+muir_library(server/handlers/steps DEPENDS server/broker/deletions
+             wire/base wire/codec wire/schema wire/record storage/log
              server/runtime/metrics server/runtime server/config server/metadata server/errors server/tenancy/tenant
              server/kraft/quorum server/kraft/controller server/kraft/channel server/replica/partitions server/request
              server/coordinator/transaction server/coordinator/host server/net server/broker/share
@@ -257,7 +262,8 @@ muir_library(server/handlers/tenant DEPENDS wire/base wire/codec wire/schema ser
 muir_library(server/process/plugins DEPENDS server/config server/client/plugins server/tenancy/quota
              server/kraft/channel server/admin/metrics server/admin/cruise_control)
 muir_version_source(version_source)
-muir_library(server/process DEPENDS wire/base wire/codec wire/schema storage/disk storage/log auth/acl auth/sasl
+muir_library(server/process DEPENDS server/broker/deletions
+             wire/base wire/codec wire/schema storage/disk storage/log auth/acl auth/sasl
              server/runtime server/runtime/http server/config server/config/container server/metadata server/transport
              server/client/connection server/client/admin server/client/balancer server/client/schemas
              server/tenancy/tenant server/tenancy/audit server/tenancy/quota server/kraft/quorum server/kraft/controller
@@ -285,7 +291,8 @@ muir_library(server/cli/records DEPENDS wire/base wire/codec wire/record server/
              LINK Boost::json PRIVATE_LINK RE2)
 muir_library(server/cli/bench DEPENDS wire/base wire/codec wire/schema wire/record server/transport
              server/client/connection server/cli/command_line server/cli/target LINK Boost::json)
-muir_library(server/cli/commands DEPENDS wire/base wire/codec storage/disk storage/log auth/sasl server/config
+muir_library(server/cli/commands DEPENDS server/client/links
+             wire/base wire/codec storage/disk storage/log auth/sasl server/config
              server/config/container server/client/connection server/client/admin server/client/balancer
              server/client/doctor server/tenancy/tenant server/kraft/quorum server/replica/encryption server/process
              server/process/migration server/cli/command_line server/cli/target server/client/tiering)
@@ -321,7 +328,7 @@ muir_runs_rarely(server/broker/tiering server/metadata/tiering storage/stores/cl
 muir_runs_rarely(server/broker/links/import server/broker/links/state server/broker/tenants
                  server/metadata/links server/client/connection server/client/pages server/request/login wire/http
                  server/coordinator/streams_group)
-muir_runs_rarely(server/broker/links/driver server/proxy/links server/proxy/tenants server/broker/links)
+muir_runs_rarely(server/broker/links/driver server/proxy/links server/proxy/tenants server/broker/links server/broker/deletions)
 muir_runs_rarely(server/client/tiering server/cli/tiered server/client/links server/cli/links)
 muir_runs_rarely(server/broker/client server/broker/links/source server/broker/links/mirror)
 # Beast, Asio and CLI11 need much memory.

@@ -161,6 +161,7 @@ muir_compat_test(simulation/tiered 900 ${CMAKE_COMMAND} -E env $<TARGET_FILE:clu
 muir_compat_test(simulation/losses 900 ${CMAKE_COMMAND} -E env $<TARGET_FILE:cluster_simulation> 20000000000 40)
 muir_compat_test(simulation/linked 900 ${CMAKE_COMMAND} -E env $<TARGET_FILE:cluster_simulation> 2000000 6)
 muir_compat_test(simulation/standby 900 ${CMAKE_COMMAND} -E env $<TARGET_FILE:cluster_simulation> 2500000 10)
+muir_compat_test(simulation/undelete 900 ${CMAKE_COMMAND} -E env $<TARGET_FILE:cluster_simulation> 2750000 20)
 muir_compat_test(simulation/rules 900 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/faults/simulation/simulation_test.py
                  $<TARGET_FILE:cluster_simulation> $<TARGET_FILE:muir>)
 muir_compat_test(bit-flips 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/faults/node/bit_flips_test.py)
@@ -314,3 +315,4 @@ add_subdirectory(storage/tiering)
 add_subdirectory(operations/monitoring)
 add_subdirectory(operations/migration)
 add_subdirectory(operations/links)
+add_subdirectory(operations/undelete)

@@ -12,9 +12,10 @@ namespace muir::server {
 // terminal or into the error_message of a response, and names the key, the value and what is allowed.
 struct ConfigError {
   enum class Kind {
-    invalid_config,   // A value or a combination is not allowed: INVALID_CONFIG on the wire.
-    invalid_request,  // The resource itself cannot be configured so: INVALID_REQUEST on the wire.
-    unprotected,      // Start-up only: a key asks for protection that this version cannot give.
+    invalid_config,    // A value or a combination is not allowed: INVALID_CONFIG on the wire.
+    invalid_request,   // The resource itself cannot be configured so: INVALID_REQUEST on the wire.
+    policy_violation,  // A protection forbids it.
+    unprotected,       // Start-up only: a key asks for protection that this version cannot give.
   };
 
   Kind kind = Kind::invalid_config;

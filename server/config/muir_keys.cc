@@ -141,7 +141,8 @@ constexpr ConfigKey kMuirKeys[] = {
     {"muir.links.aws.credentials.enable", BOOLEAN, "false", any_value(), LOW, read_only, honoured,
      "Allows links to authenticate to Amazon MSK with the AWS credentials of this broker."},
     {"muir.log.remains.max.bytes", LONG, "1073741824", at_least(0), LOW, read_only, honoured,
-     "The space of a broker for records that its replicas give up because their leader lacks them. 0 keeps none."},
+     "The space of a broker for records that its replicas give up because their leader lacks them. 0 keeps none. If it "
+     "is set, it also limits what is kept of deletions."},
     {"muir.log.remains.retention.ms", LONG, "604800000", at_least(0), LOW, read_only, honoured,
      "How long a broker keeps the records that its replicas give up."},
     {"muir.log.scrub.bytes.per.second", LONG, "4194304", at_least(0), LOW, read_only, honoured,
@@ -253,6 +254,8 @@ constexpr ConfigKey kMuirKeys[] = {
      "`azure://CONTAINER/PREFIX` or `file:///PATH`. `muir config --tiered URL` prints the keys that it stands for."},
     {"muir.unauthenticated.request.max.bytes", INT, "524288", at_least(1), MEDIUM, read_only, honoured,
      "The largest request that a connection may send before its client has logged in."},
+    {"muir.undelete.retention.ms", LONG, "0", at_least(0), MEDIUM, read_only, honoured,
+     "How long `muir topic undelete` can undo a deletion. 0 keeps nothing. Set it on all brokers and controllers."},
 };
 
 constexpr ConfigKey kPluginKeys[] = {

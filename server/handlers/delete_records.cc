@@ -2,10 +2,12 @@
 
 #include "server/broker/services/broker_services.h"
 #include "server/errors/to_wire.h"
+#include "server/handlers/steps/deletion_requests.h"
 #include "server/handlers/steps/fan_out.h"
 #include "server/handlers/steps/topic_lookup.h"
 #include "server/metadata/internal_topics.h"
 #include "server/metadata/metadata_cache.h"
+#include "server/metadata/protections.h"
 #include "server/metadata/system_topics.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
@@ -52,10 +54,13 @@ ErrorCode admit(RequestContext& ctx, StoredTopicView name, const std::optional<P
 Task<Response> handle(RequestContext& ctx, const Request& request) {
   std::vector<std::vector<Deletion>> deletions;
   std::vector<Deletion*> work;
+  std::set<Uuid> topics;
   for (const auto& request_topic : request.topics) {
     const StoredTopicView name(request_topic.name);
     auto& of_topic = deletions.emplace_back();
     of_topic.reserve(request_topic.partitions.size());
+    const bool is_protected = !is_repartition_topic(name.name) && ctx.image().topics.find(name) != nullptr &&
+                              protection_of(ctx.image(), name.name);
     for (const auto& request_partition : request_topic.partitions) {
       if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
       const auto key = find_partition(ctx.image().topics.find(name), request_partition.partition_index);
@@ -64,11 +69,17 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
       deletion.result.partition_index = request_partition.partition_index;
       deletion.result.low_watermark = -1;
       deletion.result.error_code = admit(ctx, name, key);
+      if (deletion.result.error_code == ErrorCode::NONE && is_protected)
+        deletion.result.error_code = ErrorCode::POLICY_VIOLATION;
       if (deletion.result.error_code != ErrorCode::NONE) continue;
       deletion.key = *key;
       work.push_back(&deletion);
+      topics.insert(key->topic_id);
     }
   }
+  const bool is_prepared = co_await prepare_to_delete_records(ctx, std::move(topics));
+  if (!is_prepared)
+    for (Deletion* const one : std::exchange(work, {})) one->result.error_code = ErrorCode::REQUEST_TIMED_OUT;
   const Instant deadline = ctx.services().clock.now() + std::chrono::milliseconds(std::max(request.timeout_ms, 0));
   co_await fan_out(
       ctx.services().get<BrokerServices>().replicas, std::move(work),

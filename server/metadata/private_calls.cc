@@ -40,6 +40,14 @@ PrivateCall find_private_call(PrivateCall::Carrier carrier, std::string_view key
       {alter_link, "survey", Kind::survey, CLUSTER_ACTION},
       {alter_link, "import.", Kind::import_step, CLUSTER_ACTION},
       {alter_link, "driver.", Kind::driver, CLUSTER_ACTION},
+      {alter_link, "deleted", Kind::undo, DESCRIBE},  // These three need permissions on topics instead.
+      {alter_link, "undelete", Kind::undo, DELETE, kLogged},
+      {alter_link, "protected", Kind::undo, DESCRIBE},
+      {alter_link, "purge", Kind::undo, ALTER, kLogged},
+      {alter_link, "protect", Kind::undo, ALTER, kLogged},
+      {alter_link, "unprotect", Kind::undo, ALTER, kLogged},
+      {alter_link, "undo.survey", Kind::kept_logs, CLUSTER_ACTION},
+      {alter_link, "undo.change", Kind::change, CLUSTER_ACTION},
       {alter_link, "change", Kind::change, CLUSTER_ACTION},
   };
   for (const PrivateCall& one : kCalls) {

@@ -30,7 +30,9 @@ struct PrivateCall {
     survey,
     import_step,
     driver,
-    change
+    change,
+    undo,
+    kept_logs
   };
 
   Carrier carrier{};

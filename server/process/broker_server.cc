@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <sys/resource.h>
 
+#include "server/broker/deletions/undeletion.h"
 #include "server/broker/links/links.h"
 #include "server/broker/tenants/upload_admission.h"
 #include "server/broker/tiering/tiering.h"
@@ -131,6 +132,7 @@ ConfigResult<> BrokerServer::open_tiering(const Services& services) {
 void BrokerServer::open_links(const Services& services) {
   links_ = std::make_unique<Links>(services, make_dialer(*shared_.shards.front(), "links"));
   services_.links = links_.get();
+  connect_deletions(services, services_);
   shared_.publisher.subscribe(*links_);
 }
 

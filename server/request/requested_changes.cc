@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -226,8 +227,13 @@ void describe(const wire::IncrementalAlterConfigsRequest& request,
   if (only == nullptr || only->configs.empty()) return describe_settings(request, response, changes);
   const std::string_view first_key = only->configs.front().name;
   if (only->resource_type == kLinkResourceType) {
-    if (find_link_call(first_key).is_logged && !response.responses.empty())
-      changes.add("Link", only->resource_name, response.responses.front().error_code, std::string(first_key));
+    const PrivateCall known = find_link_call(first_key);
+    if (!known.is_logged || response.responses.empty()) return;
+    const wire::ErrorCode outcome = response.responses.front().error_code;
+    if (known.kind != PrivateCall::Kind::undo)
+      return changes.add("Link", only->resource_name, outcome, std::string(first_key));
+    const auto wanted = read_link_request(request);
+    changes.add("Deletions", first_key, outcome, wanted ? boost::json::serialize(wanted->body) : "");
     return;
   }
   if (only->resource_type == kConnectionResourceType) {  // The result has another name than the resource.

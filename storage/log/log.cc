@@ -7,6 +7,7 @@
 #include "storage/log/disk_blocks.h"
 #include "storage/log/errc.h"
 #include "storage/log/file_names.h"
+#include "storage/log/kept_logs.h"
 #include "storage/log/log_directory.h"
 #include "storage/log/log_loader.h"
 
@@ -120,6 +121,24 @@ Task<Result<std::string>> Log::mark_deleted() {
   const auto named = co_await state_.disk.sync_directory(parent);
   if (!named) co_return state_.failed(named.error());
   co_return target;
+}
+
+Task<Result<void>> Log::keep(std::string topic, bool is_whole) {
+  auto done = co_await flusher_.store_resume_point();
+  const auto change = co_await state_.changes.turn();
+  if (done) done = state_.usable();
+  if (done) done = co_await flusher_.flush_up_to(state_.log_end_offset);
+  const auto flush = co_await state_.flushes.turn();
+  const std::string parent = parent_directory(state_.directory);
+  const std::string target = kept_log_path(parent, topic, state_.name.partition, state_.topic_id.value_or(kZeroUuid));
+  const KeptMark mark{state_.log_start_offset, state_.high_watermark, state_.log_end_offset,
+                      leader_epochs().epoch_for_offset(state_.log_end_offset + -1).value_or(kNoEpoch), is_whole};
+  if (done) done = co_await write_kept_mark(state_.disk, state_.directory, mark);
+  if (done) done = co_await remove_kept_log(state_.disk, target);
+  if (done) done = co_await state_.disk.rename(state_.directory, target);
+  if (!done) co_return done;
+  state_.closed = true;
+  co_return co_await state_.disk.sync_directory(parent);
 }
 
 }  // namespace muir::storage

@@ -126,6 +126,9 @@ class Log {
   // removed with remove_partition_directory() (log_directory.h) after file.delete.delay.ms.
   Task<Result<std::string>> mark_deleted();
 
+  // Syncs the log, closes it, and makes it the kept log of `topic`.  After a failure, mark_deleted() has to follow.
+  Task<Result<void>> keep(std::string topic, bool is_whole);
+
  private:
   Log(Disk& disk, const LogOpenParams& params, const Clock& clock);
 

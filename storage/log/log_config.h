@@ -4,7 +4,9 @@
 #include <cstdint>
 #include <limits>
 #include <optional>
+#include <string>
 
+#include "wire/base/uuid.h"
 #include "wire/record/compression_type.h"
 #include "wire/record/decompression_limits.h"
 
@@ -54,6 +56,15 @@ struct LogConfig {
   bool is_copy = false;       // A link sets the log start, which takes the place of retention.
   bool is_closed = false;     // A switch has moved the topic, so clients cannot append.
   bool is_protected = false;  // Clients cannot delete records.
+
+  // While this is set, removed segments move to the kept log of that id, unless the former limits would have
+  // removed them too.
+  Uuid kept_id;
+  std::int64_t former_retention_ms = -1;
+  std::int64_t former_retention_bytes = -1;
+  // A topic that has returned with another id or name keeps these for encryption and for tiered objects.
+  Uuid original_id;
+  std::string original_name;
 
   // A broker's, not a topic's.
   std::int64_t producer_id_expiration_ms = 86'400'000;    // producer.id.expiration.ms

@@ -67,8 +67,9 @@ Result<void> LogLoader::check_key_slot() {
 
 Result<void> LogLoader::load_encryption() {
   if (!params_.key_slot) return ok();
-  auto loaded = LogEncryption::load(log_.disk, log_.directory, params_.key_slot, log_.topic_id.value_or(kZeroUuid),
-                                    log_.name.partition, log_.segments);
+  const Uuid id = log_.config.original_id.is_zero() ? log_.topic_id.value_or(kZeroUuid) : log_.config.original_id;
+  auto loaded =
+      LogEncryption::load(log_.disk, log_.directory, params_.key_slot, id, log_.name.partition, log_.segments);
   if (!loaded) return loaded.error();
   log_.encryption = std::move(*loaded);
   if (log_.segments.size_bytes() > 0 || has_file(std::string(kEncryptionMetadataFile))) return ok();

@@ -4,6 +4,7 @@
 
 #include "storage/log/deletable_segments.h"
 #include "storage/log/errc.h"
+#include "storage/log/kept_logs.h"
 
 namespace muir::storage {
 
@@ -22,6 +23,8 @@ Task<Result<std::int64_t>> LogRetention::increment_log_start_offset(Offset offse
   if (offset > state_.high_watermark) co_return Errc::offset_out_of_range;
   const std::int64_t moved = offset - state_.log_start_offset;
   if (moved <= 0) co_return std::int64_t{0};
+  SegmentKeeper keeper(state_);
+  co_await keeper.note_start();
   raise_log_start_offset(offset);
   state_.epochs.truncate_from_start(offset);
   const auto written = co_await state_.write_epochs();
@@ -137,6 +140,8 @@ Task<Result<std::size_t>> LogRetention::delete_oldest(std::size_t count, Retenti
     if (!rolled && rolled.error() != Errc::disk_full) co_return rolled.error();
     if (!rolled) --count;  // What goes may make room for the rest, next time.
   }
+  SegmentKeeper keeper(state_);
+  co_await keeper.note_start();
   raise_log_start_offset(state_.segments[count]->base_offset());
   co_return co_await remove_first(count);
 }
@@ -171,16 +176,34 @@ Task<Result<std::size_t>> LogRetention::remove_first(std::size_t count) {
     const auto unlisted = co_await state_.write_inventory(Offset{0}, state_.segments[count]->base_offset());
     if (!unlisted) co_return unlisted.error();
   }
+  SegmentKeeper keeper(state_);
+  const std::size_t first_kept = co_await keeper.prepare(count);
   for (std::size_t i = 0; i < count; ++i) {
     const auto dropped = state_.segments.remove(0);
     if (!state_.config.is_tiered) raise_log_start_offset(state_.local_start_offset());  // Tiering may just have ended.
-    const auto discarded = co_await state_.discard(dropped);
+    Result<void> discarded = Errc::closed;
+    if (i >= first_kept) discarded = co_await dropped->move_to(keeper.path());
+    if (discarded) {
+      discarded = co_await state_.remove_companions(dropped->base_offset());
+    } else {
+      discarded = co_await state_.discard(dropped);
+      if (i >= first_kept) static_cast<void>(co_await remove_kept_segments(state_.disk, keeper.path()));
+    }
     if (!discarded) co_return discarded.error();
   }
   state_.epochs.truncate_from_start(state_.log_start_offset);
   const auto written = co_await state_.write_epochs();
   if (!written) co_return written.error();
   co_return count;
+}
+
+Task<Result<Offset>> LogRetention::complete_kept_log() {
+  const auto removed = co_await delete_old_segments(false);
+  if (!removed) co_return removed.error();
+  const auto turn = co_await state_.changes.turn();
+  if (const auto may = state_.usable(); !may) co_return may.error();
+  SegmentKeeper keeper(state_);
+  co_return co_await keeper.copy_head();
 }
 
 }  // namespace muir::storage

@@ -35,6 +35,9 @@ class LogRetention {
   // Raises the log start offset to the first local segment, when tiering is turned off.
   void drop_remote_part();
 
+  // Adds all records below the log start to the kept log of LogConfig::kept_id, and returns its end.
+  Task<Result<Offset>> complete_kept_log();
+
   // --- for a log whose size counts against a limit
 
   // Rolls the active segment if it has `segment_bytes_min` and a sixteenth of the log, so that retention and compaction

@@ -114,8 +114,12 @@ Task<Result<void>> LogState::discard(std::shared_ptr<Segment> segment) {
       if (!freed) co_return freed;
     }
   }
-  const std::string damaged = path(offset_file_name(segment->base_offset(), kDamagedSuffix));
-  auto removed = co_await snapshots.remove(segment->base_offset());
+  co_return co_await remove_companions(segment->base_offset());
+}
+
+Task<Result<void>> LogState::remove_companions(Offset base_offset) {
+  const std::string damaged = path(offset_file_name(base_offset, kDamagedSuffix));
+  auto removed = co_await snapshots.remove(base_offset);
   if (removed) removed = co_await disk.remove(damaged);
   co_return removed;
 }

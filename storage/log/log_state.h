@@ -72,6 +72,7 @@ struct LogState {
   Task<Result<void>> sync_names();
   // Moves the files of a segment to the trash and removes its producer snapshot.  Does not change `segments`.
   Task<Result<void>> discard(std::shared_ptr<Segment> segment);
+  Task<Result<void>> remove_companions(Offset base_offset);  // Removes the snapshot and the damaged copy of a segment.
 
   Disk& disk;
   const Clock& clock;

@@ -355,4 +355,16 @@ Task<Result<std::vector<std::string>>> Segment::rename_with_suffix(std::string_v
   co_return paths;
 }
 
+Task<Result<void>> Segment::move_to(std::string directory) {
+  auto done = co_await sync(true);
+  for (FileHandle* handle :
+       {&file_, &transaction_index_.file(), &offset_index_.table().file(), &time_index_.table().file()}) {
+    const std::string target = directory + handle->path().substr(handle->path().rfind('/'));
+    const auto status = co_await disk_.status(handle->path());
+    if (!status) co_return status.error();
+    if (done && *status) done = co_await handle->rename_to(target);
+  }
+  co_return done;
+}
+
 }  // namespace muir::storage

@@ -171,6 +171,7 @@ class Segment {
   void release_files();
   // Renames all files of the segment, those that exist, by appending `suffix`; returns their new paths.
   Task<Result<std::vector<std::string>>> rename_with_suffix(std::string_view suffix);
+  Task<Result<void>> move_to(std::string directory);  // Syncs the files first.
 
  private:
   friend class ResumePoints;

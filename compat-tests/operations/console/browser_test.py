@@ -258,6 +258,26 @@ class Changes(InBrowser):
         browser.find("dd", "suspended")
 
 
+class Deletions(InBrowser):
+    def test_a_topic_returns_and_is_protected(self) -> None:
+        self.format({**WRITABLE, "muir.undelete.retention.ms": "86400000"}).start()
+        for name in "orders", "scratch":
+            self.node.create_topic(name)
+            self.open(f"topics/{name}")
+            self.submit("Delete topic", typed=name)
+            browser.click("main a", "Deletions")
+            self.wait_for_row(name)
+        self.submit("Purge")
+        self.wait_for_row("scratch", is_present=False)
+        self.submit("Undelete", name="saved")
+        browser.find("h1", "saved")
+        self.open("deletions")
+        self.submit("Protect topics", pattern="sav*")
+        self.wait_for_row("sav*")
+        self.submit("Unprotect")
+        self.wait_for_row("sav*", is_present=False)
+
+
 class ReadOnly(InBrowser):
     credentials = "ada:a-long-secret@"
 

@@ -88,7 +88,7 @@ def groups_continue() -> None:
             for member in classic, *members:
                 member.client = coordinator(destination, member.group)
                 assert not member.heartbeat(), member.group
-            assert [committed(destination, "simple", topic) for topic in ("input", "excluded")] == [4, -1]
+            assert [committed(destination, "simple", topic) for topic in ("input", "excluded")] == [4, 1]
             destination.nodes[0].kill()
             destination.nodes[0].start()
         assert share_member.Member(destination.bootstrap, "share", topic_id, "one").fetch() == [(1, 1, 2), (3, 9, 1)]

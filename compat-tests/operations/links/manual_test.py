@@ -44,11 +44,13 @@ class Manual(unittest.TestCase):
     def test_a_failover_and_the_way_back(self) -> None:
         linked = self.start(Linked(proxies=1, name="standby"))
         east, west = linked.source, linked.destination
-        set_up, fail_over, ask, go_back = blocks_of("operate/disaster-recovery.md",
-                                                    {"east:9092": east.bootstrap, "west:9092": west.bootstrap})
+        set_up, drill, fail_over, ask, go_back = blocks_of("operate/disaster-recovery.md",
+                                                           {"east:9092": east.bootstrap, "west:9092": west.bootstrap})
         east.create_topic("orders")
         east.produce("orders", [b"copied"])
         self.shell(set_up)
+        linked.wait_until_copied()
+        self.assertIn("No drill runs", self.shell(drill))
         linked.wait_until_copied()
         self.assertRegex(self.shell(fail_over), r"orders +0 +1 +1 +0\n")
         self.assertTrue(json.loads((self.folder / "failover.json").read_text())["is_failover"])

@@ -68,7 +68,7 @@ class Standby(unittest.TestCase):
         linked = self.start(m.FAST | {"standby": "true"}, source_settings=m.AUTHORIZER, destination_settings=m.AUTHORIZER)
         self.restore_older_source(linked)
         commit(linked.source, "billing", "orders", 2)
-        self.assertIn("has lost", linked.try_link("switch", "--yes", "--no-proxy").stderr)
+        self.assertIn("has lost", linked.try_link("switch", "--yes", "--no-proxy").stdout)
         standby = linked.destination
         self.assertEqual(m.acls(standby), {("alice", "orders")})
         self.assertIn("orders-0", str(linked.link("failover", "--yes")["warnings"]))

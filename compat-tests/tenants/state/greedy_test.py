@@ -26,7 +26,7 @@ LIMITS = (f"max.state.bytes={STATE_BYTES}", f"max.stored.bytes={STORED_BYTES}", 
           "max.produce.bytes.per.second=1000000", "topic.segment.ms=1", *COMMON)
 # The defaults of a broker with MEMORY_BYTES.
 SETTINGS = {"queued.max.request.bytes": str(MEMORY_BYTES // 4), "muir.decoded.request.max.bytes": str(MEMORY_BYTES // 16),
-            "muir.held.response.max.bytes": str(MEMORY_BYTES // 8)}
+            "muir.held.response.max.bytes": str(MEMORY_BYTES // 8), "muir.undelete.retention.ms": "86400000"}
 # The members of earlier tenants must not expire, and write tombstones, while another API is measured.
 SETTINGS |= {f"group.{kind}.{key}": "3600000" for kind in ("consumer", "share", "streams")
              for key in ("session.timeout.ms", "max.session.timeout.ms")}

@@ -6,6 +6,7 @@
 {{- $inSync := min 2 $values.nodes -}}
 muir.properties.encoding=UTF-8
 log.dirs=/var/lib/kafka/data/logs
+muir.undelete.retention.ms=86400000
 controller.quorum.voters={{ include "muir.voters" .root }}
 controller.listener.names=CONTROLLER
 inter.broker.listener.name=CLIENT

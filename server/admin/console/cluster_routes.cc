@@ -12,6 +12,7 @@
 #include "server/client/admin/topics.h"
 #include "server/client/admin/traffic.h"
 #include "server/client/admin/transactions.h"
+#include "server/client/links/deletion_client.h"
 #include "server/client/tiering/tiered_usage.h"
 #include "server/config/documentation.h"
 
@@ -39,6 +40,22 @@ JsonResult create_topic(ApiCall& call) {
     if (value) topic.configs[key] = *value;
   if (auto valid = arguments.finish(); !valid) return valid.error();
   return operations::create_topic(call.cluster, topic);
+}
+
+JsonResult ask(ApiCall& call, std::string_view verb, DeletionQuery query = {}) {
+  query.tenant = call.arguments.text("tenant").value_or("");
+  if (auto valid = call.arguments.finish(); !valid) return valid.error();
+  return ask_about_deletions(call.cluster, verb, query);
+}
+
+JsonResult undelete(ApiCall& call) {
+  ApiArguments& arguments = call.arguments;
+  return ask(call, "undelete",
+             {.topic = arguments.text("name").value_or(""),
+              .id = arguments.text("id").value_or(""),
+              .since_ms = arguments.integer("since_ms", 0, INT64_MAX).value_or(-1),
+              .new_name = arguments.text("new_name").value_or(""),
+              .accepts_loss = arguments.boolean("accept_loss").value_or(false)});
 }
 
 JsonResult add_partitions(ApiCall& call) {
@@ -162,6 +179,12 @@ constexpr ApiRoute kClusterRoutes[] = {
     {"GET", "topics/*/configs", without_arguments<describe_configs<ResourceType::topic>>},
     {"PATCH", "topics/*/configs", alter_configs<ResourceType::topic>},
     {"DELETE", "topics/*/records", delete_records},
+    {"GET", "deletions", [](ApiCall& call) { return ask(call, "deleted"); }},
+    {"DELETE", "deletions/*", [](ApiCall& call) { return ask(call, "purge", {.id = call.name}); }},
+    {"POST", "undelete", undelete},
+    {"GET", "protections", [](ApiCall& call) { return ask(call, "protected"); }},
+    {"PUT", "protections/*", [](ApiCall& call) { return ask(call, "protect", {call.name}); }},
+    {"DELETE", "protections/*", [](ApiCall& call) { return ask(call, "unprotect", {call.name}); }},
     {"GET", "topic-sizes", without_arguments<operations::list_topic_sizes>},
     {"GET", "topic-rates", with_optional_topic<operations::list_topic_rates>},
     {"GET", "group-lags", with_optional_topic<operations::list_group_lags>},

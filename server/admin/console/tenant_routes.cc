@@ -129,12 +129,17 @@ JsonResult patch_tenant(ApiCall& call) {
 
 JsonResult delete_tenant(ApiCall& call) {
   constexpr int kAccepted = 202;
+  const auto grace_ms = call.arguments.integer("grace_ms", 1, std::int64_t{1} << 45);
   auto client = connect_to_tenants(call);
   if (!client) return client.error();
   const auto last = client->describe_existing(call.name);
   if (!last) return operation_error(last.error());
-  if (auto altered = client->alter(call.name, {{"state", "deleted"}}); !altered)
-    return operation_error(altered.error());
+  const std::int64_t now_ms = std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds{1};
+  const auto altered =
+      grace_ms
+          ? client->alter(call.name, {{"state", "suspended"}, {"delete.at.ms", std::to_string(now_ms + *grace_ms)}})
+          : client->alter(call.name, {{"state", "deleted"}});
+  if (!altered) return operation_error(altered.error());
   call.status = kAccepted;
   return operations::deletion_json(call.name, *last, false);
 }

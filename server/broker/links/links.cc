@@ -11,6 +11,9 @@
 #include "server/broker/tenants/tenant_store.h"
 #include "server/kraft/channel/node_services.h"
 #include "server/metadata/listener_view.h"
+#include "server/replica/partitions/remains_keeper.h"
+#include "server/replica/partitions/replica_manager.h"
+#include "server/replica/partitions/returned_replicas.h"
 
 namespace muir::server {
 namespace {
@@ -111,10 +114,27 @@ Task<LinkReply> Links::serve(LinkCall call) {
   using Kind = PrivateCall::Kind;
   const Kind kind = find_link_call(call.verb).kind;
   if (kind == Kind::salt) co_return read_salt(*image(), call);
+  if (kind == Kind::kept_logs) co_return co_await survey_kept_logs(std::move(call));
   if (kind == Kind::survey) co_return co_await copiers_->survey(std::move(call));
   if (kind == Kind::import_step) co_return co_await imports_->serve(std::move(call));
   if (kind != Kind::unknown && kind != Kind::change) co_return co_await drivers_->serve(std::move(call));
   co_return LinkError{"A broker does not serve this request about a link.", true};
+}
+
+Task<LinkReply> Links::survey_kept_logs(LinkCall call) {
+  const auto query = from_link_json<KeptLogsQuery>(call.body);
+  if (!query) co_return query.error();
+  std::vector<KeptLog> all;
+  for (const Uuid& id : query->ids) {
+    const auto note = find_deletion(*image(), id);
+    if (calls_.is_stopped()) co_return TimedCalls::stopped();
+    bool stays = note.has_value();
+    if (stays && query->prepares) stays = co_await broker().replica_manager.remains().hold(id);
+    if (!stays) continue;
+    auto found = co_await find_kept_logs(broker().replicas, broker().logs, pool(), *note, query->prepares);
+    std::ranges::move(found, std::back_inserter(all));
+  }
+  co_return to_link_json(all);
 }
 
 // The request is a task of the shard, because the channel to the controller closes after the broker.

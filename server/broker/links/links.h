@@ -32,6 +32,8 @@ class Links final : public LinkContext, public MetadataSubscriber {
 
   // The caller is authorized for the verb.
   Task<LinkReply> serve(LinkCall call);
+  // Waits until image() has the records below `metadata_end`.
+  Task<LinkResult<>> catch_up(std::int64_t metadata_end, Instant deadline);
 
   // Returns the links that this broker drives, without their topics.
   std::vector<LinkStatus> statuses() const;
@@ -51,7 +53,7 @@ class Links final : public LinkContext, public MetadataSubscriber {
   Task<LinkReply> call(NodeId broker, LinkCall call, std::chrono::milliseconds timeout) override;
 
  private:
-  Task<LinkResult<>> catch_up(std::int64_t metadata_end, Instant deadline);
+  Task<LinkReply> survey_kept_logs(LinkCall call);
   Task<void> announce(std::int64_t metadata_end);
   Task<LinkResult<LinkChangeOutcome>> decide(const LinkChange& change);
   Task<LinkReply> ask_controller(LinkCall call, Instant deadline);

@@ -11,6 +11,7 @@
 #include "server/coordinator/host/share_state_client.h"
 #include "server/coordinator/share_group/share_groups.h"
 #include "server/errors/to_wire.h"
+#include "server/metadata/deletions.h"
 #include "server/metadata/listener_view.h"
 #include "server/metadata/metadata_version.h"
 #include "server/replica/partitions/special_timestamp.h"
@@ -230,7 +231,7 @@ Task<void> ShareGroupService::read_end_offset(const MetadataImage& image, Uuid t
 
 Task<void> ShareGroupService::apply(MetadataImagePtr image, const MetadataChanges& changes) {
   if (is_stopped_ || !has_share_groups(*image)) co_return;
-  for (const auto& [id, name] : changes.deleted_topics) deleted_topics_.insert(id);
+  deleted_topics_.merge(topics_gone_for_good(*image, changes));
   if (!is_forgetting_ && !deleted_topics_.empty())
     background_.spawn("remove deleted topics from share groups", forget_deleted_topics());
 }

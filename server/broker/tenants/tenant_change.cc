@@ -10,7 +10,10 @@
 #include "server/broker/tenants/tenant_deletion.h"
 #include "server/config/config_text.h"
 #include "server/config/topic_config.h"
+#include "server/metadata/deletions.h"
+#include "server/metadata/links/deletion_calls.h"
 #include "server/metadata/links/link_record.h"
+#include "server/metadata/protections.h"
 #include "server/metadata/record_frame.h"
 #include "server/tenancy/tenant/encryption_check.h"
 #include "server/tenancy/tenant/key_statuses.h"
@@ -56,8 +59,30 @@ ConfigResult<> check_new(const TenantSettings& settings, const MetadataImage& cl
     return invalid_request(fmt::format("The topic {} exists already, and would belong to the tenant {}",
                                        topics.front()->name.name, settings.name));
   }
+  if (const auto kept = deletions_with_prefix(cluster, prefix); !kept.empty() && !adopts)
+    return invalid_request(
+        fmt::format("The deleted topic {} would belong to the tenant {}. Run `muir topic purge` for it",
+                    kept.front().topic, settings.name));
   if (!settings.is_encrypted) return {};
   return check_can_encrypt(cluster, broker, settings.name);
+}
+
+ConfigResult<> check_deletion(const TenantSettings& wanted, const std::string& prefix, const MetadataImage& cluster) {
+  if (wanted.state == TenantState::active) return invalid_config("Only a suspended tenant can have delete.at.ms");
+  if (wanted.delete_at_ms && !check_links_level(cluster, kLinksLevelOfUndo))
+    return invalid_request("A period of grace needs this release of Muir on all brokers");
+  if (const auto link = unfinished_link_into(cluster, prefix))
+    return invalid_request(fmt::format("The link {} copies into this tenant. Delete the link first", *link));
+  const auto is_protected = [&](const TopicImage* topic) {
+    return protection_of(cluster, topic->name.name).has_value();
+  };
+  if (protections_with_prefix(cluster, prefix).empty() &&
+      std::ranges::none_of(topics_with_prefix(cluster, prefix), is_protected))
+    return {};
+  return ConfigError{ConfigError::Kind::policy_violation,
+                     fmt::format("The tenant {} or one of its topics is protected. `muir topic protected` lists the "
+                                 "patterns, and `muir topic unprotect` removes one",
+                                 wanted.name)};
 }
 
 ConfigResult<> check_among_others(const TenantSettings& settings, const TenantTable& table) {
@@ -84,7 +109,8 @@ ConfigResult<> check_revocations_stay(const ConfigMap& before, const ConfigMap& 
 ConfigResult<ConfigMap> changed_settings(const TenantChange& change, ConfigMap settings) {
   const auto is_left_out = [&change](const auto& setting) {
     const std::string& key = setting.first;
-    return !change.settings.contains(key) && key != "secret" && key != "state" && key != "encryption";
+    return !change.settings.contains(key) && key != "secret" && key != "state" && key != "encryption" &&
+           key != "delete.at.ms";
   };
   if (change.replaces_settings) {
     // To keep these could leave access that the operator wants to end, and to remove them could open it.
@@ -99,6 +125,7 @@ ConfigResult<ConfigMap> changed_settings(const TenantChange& change, ConfigMap s
     }
     std::erase_if(settings, is_left_out);
   }
+  if (change.settings.contains("state")) settings.erase("delete.at.ms");
   for (const auto& [key, value] : change.settings) {
     if (key == "secret") return invalid_config("The secret of a broker's tenant is generated, and cannot be changed");
     if (value == kHiddenSetting && TenantSecurity::is_secret(key) && settings.contains(key)) continue;
@@ -179,9 +206,11 @@ ConfigResult<TenantRecords> decide_tenant_change(const TenantChange& change, con
   if (!settings) return settings.error();
   const bool is_deleted = settings->state == TenantState::deleting;
   if (entry == nullptr && is_deleted) return TenantRecords();
-  if (is_deleted && entry->tenant) {
-    if (const auto link = unfinished_link_into(cluster, entry->tenant->prefix()))
-      return invalid_request(fmt::format("The link {} copies into this tenant. Delete the link first", *link));
+  if (change.if_delete_at_ms &&
+      (entry == nullptr || !entry->tenant || entry->tenant->settings().delete_at_ms != change.if_delete_at_ms))
+    return TenantRecords();
+  if (entry != nullptr && entry->tenant && (is_deleted || settings->delete_at_ms)) {
+    if (auto allowed = check_deletion(*settings, entry->tenant->prefix(), cluster); !allowed) return allowed.error();
   }
   if (entry != nullptr && entry->tenant && entry->tenant->settings().is_encrypted != settings->is_encrypted)
     return invalid_config("The setting encryption cannot change after the tenant is created");

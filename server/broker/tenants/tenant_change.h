@@ -24,6 +24,7 @@ struct TenantChange {
   std::vector<OwnedBytes> credentials;                                      // UserScramCredentialRecord frames.
   bool replaces_settings = false;  // Removes the other settings, except for the secret, `state` and `encryption`.
   bool adds_recommended = false;
+  std::optional<std::int64_t> if_delete_at_ms;  // Nothing changes unless the tenant still has this value.
 };
 
 // Checks a change and returns its records, which are none if it changes nothing.  `new_secret` is for a new tenant.

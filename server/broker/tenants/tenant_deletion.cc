@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "server/metadata/deletions.h"
 #include "server/metadata/internal_topics.h"
 #include "server/metadata/links/link_record.h"
 #include "server/tenancy/tenant/owned_topics.h"
@@ -22,6 +23,7 @@ std::string state_left_of(const TenantTable::Entry& entry, const MetadataImage& 
   const std::string& prefix = entry.tenant->prefix();
   if (const auto link = unfinished_link_into(cluster, prefix)) return "the deletion of the link " + *link;
   if (const auto topics = count_topics(cluster, prefix).topics; topics > 0) return fmt::format("{} topics", topics);
+  if (!deletions_with_prefix(cluster, prefix).empty()) return "the purge of its deleted topics";
   if (!groups_with_configs(cluster, prefix).empty()) return "the settings of groups";
   const std::int64_t mark = sweep_mark(cluster);
   for (const StoredTopic& name : coordinator_topics()) {

@@ -7,6 +7,8 @@
 #include "server/coordinator/host/transaction_coordinator.h"
 #include "server/coordinator/transaction/transaction_record.h"
 #include "server/kraft/channel/controller_channel.h"
+#include "server/kraft/channel/deletion_changes.h"
+#include "server/metadata/deletions.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/tenancy/tenant/owned_topics.h"
@@ -146,6 +148,12 @@ Task<void> sweep_log_dirs(LogManager& logs, Pool& pool, std::string prefix, Usag
 Task<void> remove_from_metadata(ControllerChannel& controller, MetadataImagePtr image, std::string prefix) {
   co_await delete_topics(controller, *image, prefix);
   co_await delete_group_configs(controller, *image, prefix);
+  DeletionChange purge;
+  for (const DeletionEntry& entry : deletions_with_prefix(*image, prefix))
+    if (purge.purged.size() < kRemovedAtOnceMax) purge.purged.push_back(entry.id);
+  if (purge.purged.empty()) co_return;
+  const auto purged = co_await change_deletions(controller, std::move(purge));
+  if (!purged) note_failure("deleted topics", purged.error().message);
 }
 
 Task<bool> are_coordinators_settled(BrokerServices& broker) {

@@ -186,6 +186,7 @@ Task<void> TenantUpkeep::do_round() {
   if (!store_.is_loaded()) co_return;
   store_.history().observe();
   co_await remove_audit_files();
+  co_await end_periods_of_grace();
   TenantFindings swept;
   std::optional<std::int64_t> mark;
   bool has_deletions = false;
@@ -217,6 +218,27 @@ Task<void> TenantUpkeep::do_round() {
   if (!has_work || (!store_.is_led_here() && rounds_undone_ < kRoundsLeftToLeader)) co_return;
   rounds_undone_ = 0;
   co_await do_cluster_work();
+}
+
+Task<void> TenantUpkeep::end_periods_of_grace() {
+  constexpr std::chrono::seconds kCheckInterval{3};
+  if (!store_.is_led_here() || services_.clock.now() < next_check_of_grace_) co_return;
+  next_check_of_grace_ = services_.clock.now() + kCheckInterval;
+  std::vector<TenantChange> due;
+  const std::int64_t now_ms = services_.clock.wall_ms();
+  for (const auto& [name, entry] : store_.table().entries()) {
+    if (!entry.tenant || entry.tenant->settings().state != TenantState::suspended) continue;
+    const std::optional<std::int64_t> end = entry.tenant->settings().delete_at_ms;
+    if (end && *end <= now_ms)
+      due.emplace_back(TenantChange{.name = name, .if_delete_at_ms = end}).settings["state"] = "deleted";
+  }
+  for (const TenantChange& change : due) {
+    const auto changed = co_await store_.change(change);
+    static thread_local LogRateLimiter limiter;
+    if (changed && !*changed && limiter.admits(services_.clock.now()))
+      log_warn("Cannot delete a tenant after its period of grace", field("tenant", change.name),
+               field("why", changed->error().message));
+  }
 }
 
 // Returns 0 if a sweep proves nothing now.

@@ -52,6 +52,7 @@ class TenantUpkeep {
   bool is_waiting_for_stopped_brokers(const Tenant& tenant) const;
   Task<void> do_cluster_work();
   Task<void> remove_audit_files();
+  Task<void> end_periods_of_grace();
   TenantRecords unnumbered_brokers() const;
   TenantRecords finished_deletions() const;
   std::vector<std::shared_ptr<const Tenant>> deleted_tenants() const;
@@ -72,6 +73,7 @@ class TenantUpkeep {
   TenantFindings swept_;                            // The remains of each deleted tenant on this broker.
   TenantNames active_;                              // The tenants for the next report.
   Instant next_report_{};
+  Instant next_check_of_grace_;
   Offset erased_end_{0};   // The files of this broker have no old secrets below this offset.
   int rounds_undone_ = 0;  // For how many rounds the leader has left work undone.
   bool is_ready_ = false;

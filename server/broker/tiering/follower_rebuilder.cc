@@ -34,7 +34,7 @@ std::optional<NamedPartition> FollowerRebuilder::leader_of(const ReplicaView& vi
   const MetadataImage& image = context_.image();
   const auto* const registration = image.topics.find(view.partition.topic_id, view.partition.partition);
   if (registration == nullptr || registration->leader_epoch != view.leader_epoch) return std::nullopt;
-  return NamedPartition{view.partition.topic, view.partition.partition};
+  return NamedPartition{image.topics.find(view.partition.topic_id)->name.name, view.partition.partition};
 }
 
 // A leader that does not know -6, or does not know the offset yet, is asked for its local start instead.

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "server/metadata/deletions.h"
+
 namespace muir::server {
 
 void OrphanSweeper::note_last_leader(const storage::RemotePartition& partition) {
@@ -19,7 +21,7 @@ void OrphanSweeper::begin_round(Instant began) {
     return may_be_new && context_.image().topics.find(entry.first.topic_id) != nullptr;
   });
   for (auto& [key, orphan] : orphans_) {
-    if (orphan.due <= began && !orphan.is_being_removed)
+    if (orphan.due <= began && !orphan.is_being_removed && !has_deletion(context_.image(), key.topic_id))
       context_.tasks.spawn("delete remote segments", remove(orphan, began));
   }
   for (const PartitionId partition : metadata_.led_here())

@@ -18,6 +18,7 @@ class OrphanSweeper {
 
   void note_deletion(const Uuid& topic_id) { seen_deletions_.emplace(topic_id, context_.now()); }
   void note_last_leader(const storage::RemotePartition& partition);
+  void note_return(const Uuid& topic_id) { seen_deletions_.erase(topic_id); }
 
   // Starts the work of one round in the background.
   void begin_round(Instant began);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "server/kraft/channel/system_topic_creation.h"
+#include "server/metadata/deletions.h"
 #include "storage/log/state_records.h"
 #include "storage/stores/file_store.h"
 #include "storage/tiering/remote_records.h"
@@ -279,7 +280,8 @@ std::vector<storage::RemotePartition> RemoteMetadata::without_topic(PartitionId 
   const Table* const table = loaded_table(metadata_partition);
   if (table == nullptr) return found;
   for (const auto& [key, entry] : table->entries)
-    if (!entry.segments.empty() && context_.image().topics.find(key.topic_id) == nullptr)
+    if (!entry.segments.empty() && context_.image().topics.find(key.topic_id) == nullptr &&
+        !has_deletion(context_.image(), key.topic_id))
       found.push_back({entry.topic, key.topic_id, key.partition});
   return found;
 }

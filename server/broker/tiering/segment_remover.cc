@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/metadata/deletions.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {
@@ -113,7 +114,9 @@ Task<void> SegmentRemover::remove_deleted(storage::RemotePartition partition) {
   std::vector<Uuid> ids = all_due(*segments, kZeroUuid);
   if (ids.empty()) co_return;
   const bool is_current = co_await context_.broker.pass_barrier();
-  if (!is_current || context_.image().topics.find(partition.topic_id) != nullptr) co_return;
+  if (!is_current || context_.image().topics.find(partition.topic_id) != nullptr ||
+      has_deletion(context_.image(), partition.topic_id))
+    co_return;
   TieringLevels unreported;
   co_await remove(std::move(partition), std::move(ids), unreported);
 }

@@ -34,7 +34,8 @@ Task<Result<void>> tell_log(Partition& partition, ReplicaView& view, TieringLeve
 ReplicaView ReplicaView::of(const Partition& partition) {
   const storage::Log& log = partition.log();
   const TopicIdPartition& id = partition.id();
-  return {.partition = {std::string(id.topic.name), id.key.topic_id, id.key.partition},
+  const std::string& original = log.config().original_name;
+  return {.partition = {original.empty() ? std::string(id.topic.name) : original, id.key.topic_id, id.key.partition},
           .history = {log.log_start_offset(), log.tiering().local_start_offset(), log.log_end_offset(),
                       log.leader_epochs().entries()},
           .config = log.config(),

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "server/metadata/deletions.h"
 #include "server/replica/partitions/log_config_of.h"
 #include "wire/base/backoff.h"
 
@@ -54,6 +55,8 @@ void Tiering::stop() {
 Task<void> Tiering::apply(MetadataImagePtr image, const MetadataChanges& changes) {
   context_.broker.owned->set_claim(StoreClaim::of(*image));
   std::vector<Uuid> changed(changes.changed_topics.begin(), changes.changed_topics.end());
+  for (const auto& [id, name] : changed_deletions(changes))
+    if (!has_deletion(*image, id) && image->topics.find(id) == nullptr) sweeper_.note_deletion(id);
   for (const auto& [id, name] : changes.deleted_topics) changed.push_back(id);
   for (const ConfigResource& resource : changes.configs) {
     const TopicImage* const topic = image->topics.find(StoredTopicView(resource.name));
@@ -83,6 +86,8 @@ void Tiering::follow_topic(const MetadataImage& image, const Uuid& topic_id) {
     topics_.erase(topic_id);
     return;
   }
+  const std::string original = origin_of(image, topic_id).name;
+  sweeper_.note_return(topic_id);
   auto& replicas = topics_[topic_id];
   for (const auto& entry : topic->partitions) {
     const PartitionId index = entry.first;
@@ -91,8 +96,8 @@ void Tiering::follow_topic(const MetadataImage& image, const Uuid& topic_id) {
     if (!is_hosted && !replicas.contains(index)) continue;
     ReplicaPtr& replica = replicas[index];
     if (!replica)
-      replica =
-          std::make_shared<TieredReplica>(storage::RemotePartition{std::string(topic->name.name), topic_id, index});
+      replica = std::make_shared<TieredReplica>(
+          storage::RemotePartition{original.empty() ? topic->name.name : original, topic_id, index});
     replica->is_leader = registration.leader == context_.settings.self;
     if (!replica->is_leader) troubles().clear(Job::tiered_upload, subject_of(replica->partition));
     if (!is_hosted) replicas.erase(index);

@@ -3,6 +3,7 @@
 #include "server/cli/commands/access_verbs.h"
 #include "server/cli/commands/config_verbs.h"
 #include "server/cli/commands/connection_verbs.h"
+#include "server/cli/commands/deletion_verbs.h"
 #include "server/cli/commands/group_verbs.h"
 #include "server/cli/commands/node_verbs.h"
 #include "server/cli/commands/topic_verbs.h"
@@ -24,7 +25,9 @@ AdminCommands::AdminCommands(const Command& program, const Command& config, cons
       cluster_(add_subject(program, "cluster", "Show, check and balance a cluster")) {
   add_cluster_verbs(*verbs_, cluster_);
   add_node_verbs(*verbs_, cluster_);
-  add_topic_verbs(*verbs_, add_subject(program, "topic", "Manage topics"));
+  const Command topic = add_subject(program, "topic", "Manage topics");
+  add_topic_verbs(*verbs_, topic);
+  add_deletion_verbs(*verbs_, topic);
   add_group_verbs(*verbs_, add_subject(program, "group", "Manage consumer, share and streams groups"));
   add_user_verbs(*verbs_, add_subject(program, "user", "Manage SCRAM users"));
   add_connection_verbs(*verbs_, add_subject(program, "connection", "List and close the connections of clients"));

@@ -14,7 +14,6 @@ namespace {
 
 namespace json = boost::json;
 using operations::ClusterConnection;
-using operations::ConfigResource;
 using operations::invalid_argument;
 using operations::JsonResult;
 
@@ -27,11 +26,13 @@ struct ConfigOptions {
   bool shows_all = false;
   std::vector<std::string> words;
 
-  operations::OperationResult<ConfigResource> resource() const {
-    if (!topic.empty()) return ConfigResource{ConfigResource::Type::topic, topic};
-    if (!group.empty()) return ConfigResource{ConfigResource::Type::group, group};
-    if (!client_metrics.empty()) return ConfigResource{ConfigResource::Type::client_metrics, client_metrics};
-    if (!broker.empty() || is_broker_defaults) return ConfigResource{ConfigResource::Type::broker, broker};
+  operations::OperationResult<operations::ConfigResource> resource() const {
+    if (!topic.empty()) return operations::ConfigResource{operations::ConfigResource::Type::topic, topic};
+    if (!group.empty()) return operations::ConfigResource{operations::ConfigResource::Type::group, group};
+    if (!client_metrics.empty())
+      return operations::ConfigResource{operations::ConfigResource::Type::client_metrics, client_metrics};
+    if (!broker.empty() || is_broker_defaults)
+      return operations::ConfigResource{operations::ConfigResource::Type::broker, broker};
     return invalid_argument("Name a resource.");
   }
 };

@@ -7,6 +7,7 @@
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
+#include "server/cli/commands/deletion_verbs.h"
 #include "server/cli/commands/terminal.h"
 #include "server/cli/target/cluster_target.h"
 #include "server/client/admin/tenant_client.h"
@@ -119,6 +120,7 @@ struct TenantCommand::Options {
   std::vector<std::string> password_files;
   std::string from;
   std::string to;
+  std::optional<std::string> grace;
   bool adds_recommended = false;
   bool is_confirmed = false;
   bool prints_json = false;
@@ -166,8 +168,9 @@ TenantCommand::TenantCommand(const Command& program)
   alter.set_example("muir tenant alter acme --set max.stored.bytes=10000000000 --unset max.topics");
   add_verb("suspend", "Refuse the clients of a tenant, and keep its data", &Options::suspend);
   add_verb("resume", "Serve a suspended tenant again", &Options::resume);
-  add_verb("delete", "Remove a tenant with all its topics, groups and users", &Options::remove)
-      .add_flag("--yes", options.is_confirmed, "Do it; without this, only say what would be removed");
+  const Command removal = add_verb("delete", "Remove a tenant with all its topics, groups and users", &Options::remove);
+  removal.add("--grace", options.grace, "Suspend it first for a period such as 12h or 7d, in which `resume` saves it");
+  removal.add_flag("--yes", options.is_confirmed, "Do it; without this, only say what would be removed");
   add_verb("describe", "Print the settings and the usage of a tenant", &Options::describe);
   const Command usage = add_verb("usage", "Print what one tenant or all have used in a period", &Options::usage);
   usage.add("NAME", options.name, "Name of the tenant; default: all, also deleted ones").not_empty();
@@ -280,6 +283,8 @@ ClientResult<> TenantCommand::Options::alter() const {
 
 // The brokers finish the deletion also if this command is interrupted.
 ClientResult<> TenantCommand::Options::remove() const {
+  const auto grace_ms = grace ? parse_period(*grace) : std::nullopt;
+  if (grace && !grace_ms) return wrong_tenant_option("--grace takes a period such as 12h or 7d");
   if (auto printed = target->print_identity(); !printed) return printed;
   auto client = connect();
   if (!client) return client.error();
@@ -294,6 +299,11 @@ ClientResult<> TenantCommand::Options::remove() const {
   if (!is_confirmed) {
     return wrong_tenant_option(fmt::format("This would remove {} topics with {} bytes for good. Add --yes to do it",
                                            (*last)["usage.topics"], (*last)["usage.stored.bytes"]));
+  }
+  if (grace_ms) {
+    const std::int64_t now_ms = std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds{1};
+    return change({{"state", "suspended"}, {"delete.at.ms", std::to_string(now_ms + *grace_ms)}},
+                  fmt::format("Suspended for {}, and will then delete,", *grace));
   }
   if (auto altered = client->alter(name, {{"state", "deleted"}}); !altered) return altered;
   bool is_complete = false;

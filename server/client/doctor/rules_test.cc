@@ -112,6 +112,7 @@ TEST(DoctorRules, FindEachFaultOfABroker) {
                               {"open-resources", {set("allow.everyone.if.no.acl.found", " TRUE")}},
                               {"forgotten-throttle", {set("follower.replication.throttled.rate", "1000")}},
                               {"short-offsets-retention", {set("offsets.retention.minutes", "1439")}},
+                              {"no-undelete", {set("muir.undelete.retention.ms", "0")}},
                               {"automatic-topics", {set("auto.create.topics.enable", "true")}}});
 }
 

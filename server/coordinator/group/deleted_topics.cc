@@ -58,8 +58,14 @@ FoundOffsets find_offsets(const CommittedOffsets& offsets, const GroupRange& ran
   const auto add = [&](const std::string& group, const std::string& topic, const OffsetTable::Partitions& partitions) {
     if (!deleted_at.contains(topic)) return;
     const DeletedTopics::IsStale is_stale = topics.test_of(topic);
-    for (const auto& [index, offset] : partitions)
+    for (auto [index, offset] : partitions) {
+      const std::string place = is_stale(offset) && topics.place_of ? topics.place_of(topic, offset) : "";
+      if (place == topic) continue;
       (is_stale(offset) ? found.stale : found.current).emplace(group, topic, index);
+      // The transaction decides which offset is kept.
+      if (!place.empty() && (offsets.is_pending(group, topic, index) || offsets.is_pending(group, place, index)))
+        found.current.emplace(group, topic, index);
+    }
   };
   for_each_topic(offsets, range, add);
   return found;
@@ -106,6 +112,25 @@ DeletedTopics::IsStale DeletedTopics::test_of(std::string_view name) const {
   return test;
 }
 
+void DeletedTopics::save(const CommittedOffsets& offsets, std::string_view group, std::string_view topic,
+                         std::int32_t partition, Effects& effects) const {
+  if (!place_of || !deleted_at_.contains(topic)) return;
+  const CommittedOffset* const stored = offsets.stable().find(group, topic, partition);
+  if (stored == nullptr || !test_of(topic)(*stored)) return;
+  CommittedOffset offset = *stored;
+  const std::string place = place_of(topic, offset);
+  if (place.empty() || place == topic) return;
+  const CommittedOffset* const there = offsets.stable().find(group, place, partition);
+  if (there != nullptr && there->record_offset > stored->record_offset && !test_of(place)(*there)) return;
+  effects.records.push_back(offset_commit_record(group, place, partition, to_commit_value(offset)));
+}
+
+const CommittedOffset* DeletedTopics::find_kept(const CommittedOffsets& offsets, std::string_view group,
+                                                const IsStale& topic, std::int32_t partition) const {
+  if (!place_of || topic.current_id.value_or(kZeroUuid).is_zero()) return nullptr;
+  return offsets.stable().find(group, kept_name(*topic.current_id), partition);
+}
+
 void DeletedTopics::remove_stale(const CommittedOffsets& offsets, Instant now, Effects& effects) {
   if (first_group_.empty())
     for (const auto& [name, offset] : deleted_at_) finished_.insert(name);
@@ -115,7 +140,9 @@ void DeletedTopics::remove_stale(const CommittedOffsets& offsets, Instant now, E
   for (const OffsetKey& key : found.stale) {
     const auto& [group, topic, partition] = key;
     // A tombstone removes the committed offset and the pending ones, so it waits for the end of their transactions.
-    if (!found.current.contains(key)) effects.records.push_back(offset_commit_tombstone(group, topic, partition));
+    if (found.current.contains(key)) continue;
+    save(offsets, group, topic, partition, effects);
+    effects.records.push_back(offset_commit_tombstone(group, topic, partition));
   }
   next_removal_ = now + kRetryInterval;
   // Until the tombstones are committed, a read of the committed records still finds the offsets.

@@ -31,6 +31,18 @@ class DeletedTopics {
   // Without this call, no offset with a topic id is stale.
   void follow(TopicIdOf topic_id_of) { topic_id_of_ = std::move(topic_id_of); }
 
+  // While a deletion can be undone, its offsets are stored under this name, which clients do not see.
+  static std::string kept_name(const Uuid& topic_id) { return "__muir_deleted." + topic_id.to_string(); }
+  // Returns the name under which a stale offset belongs, or an empty one if its topic is gone for good.  Adds the topic
+  // id if the offset has none.  May be empty.
+  std::function<std::string(std::string_view topic, CommittedOffset& offset)> place_of;
+  // Copies the stored offset to its place if it is stale, before it is overwritten or removed.
+  void save(const CommittedOffsets& offsets, std::string_view group, std::string_view topic, std::int32_t partition,
+            Effects& effects) const;
+  // Returns an offset of a topic that has returned, if it is not back in its place yet.
+  const CommittedOffset* find_kept(const CommittedOffsets& offsets, std::string_view group, const IsStale& topic,
+                                   std::int32_t partition) const;
+
   // Notes that the topic with this name was deleted.  Called before any commit for another topic of that name.
   void add(std::string_view name, Instant now);
   // Adds the topics that were deleted before `offsets` were loaded.

@@ -36,6 +36,7 @@ FetchedOffsets::Partition GroupMachine::fetch_offset(const OffsetFetchCommand& c
     return {partition, wire::ErrorCode::UNSTABLE_OFFSET_COMMIT, std::nullopt};
   }
   const CommittedOffset* found = offsets_.stable().find(command.group_id, topic.name, partition);
+  if (!found || is_stale(*found)) found = deleted_topics_.find_kept(offsets_, command.group_id, is_stale, partition);
   const bool has_other_id = found && !found->topic_id.is_zero() && !topic.id.is_zero() && found->topic_id != topic.id;
   if (!found || has_other_id || is_stale(*found)) return {partition, wire::ErrorCode::NONE, std::nullopt};
   return {partition, wire::ErrorCode::NONE, *found};

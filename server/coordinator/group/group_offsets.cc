@@ -90,6 +90,7 @@ PartitionCodes GroupMachine::commit_offsets(const CommitCommand& command, Moment
       value.commit_timestamp = now.wall_ms;
       if (command.retention_ms) value.expire_timestamp = wrapping_add(now.wall_ms, *command.retention_ms);
       value.topic_id = topic.id;
+      deleted_topics_.save(offsets_, command.group_id, topic.name, partition.index, effects);
       effects.records.push_back(offset_commit_record(command.group_id, topic.name, partition.index, value));
       effects.count(CoordinatorEvent::offset_commits);
     }

@@ -3,6 +3,7 @@
 #include "server/coordinator/host/group_kinds.h"
 #include "server/coordinator/host/record_cost.h"
 #include "server/coordinator/transaction/producer_salt.h"
+#include "server/metadata/deletions.h"
 #include "server/metadata/links/link_record.h"
 #include "wire/base/uuid.h"
 
@@ -13,8 +14,24 @@ Task<void> note_deleted_topics(StateMachinePartition& partition, const MetadataC
   DeletedTopics& deleted = static_cast<GroupMachine&>(partition.machine()).deleted_topics();
   const Instant now = Shard::current()->clock().now();
   for (const auto& [id, topic] : changes.deleted_topics) deleted.add(topic.name, now);
+  for (const auto& [id, topic] : changed_deletions(changes)) deleted.add(DeletedTopics::kept_name(id), now);
+  if (changes.is_snapshot) deleted.loaded(static_cast<GroupMachine&>(partition.machine()).offsets(), now);
   partition.rearm();
   co_return;
+}
+
+// An offset without an id belongs to the first deletion after its commit.
+std::string place_of_offset(const MetadataImage& image, std::string_view name, CommittedOffset& offset) {
+  for (const DeletionEntry& entry :
+       offset.topic_id.is_zero() ? deletions_of(image, name) : std::vector<DeletionEntry>()) {
+    if (entry.is_of_records) continue;
+    offset.topic_id = entry.id;
+    if (entry.time_ms >= offset.commit_timestamp_ms) break;
+  }
+  // The offset must not expire while no member can subscribe to its topic.
+  offset.commit_timestamp_ms = std::max(offset.commit_timestamp_ms, Shard::current()->clock().wall_ms());
+  if (const TopicImage* const topic = image.topics.find(offset.topic_id)) return topic->name.name;
+  return has_deletion(image, offset.topic_id) ? DeletedTopics::kept_name(offset.topic_id) : "";
 }
 
 void hide_stale(const DeletedTopics& deleted, const OffsetFetchCommand& command, FetchedOffsets& fetched) {
@@ -114,7 +131,8 @@ Task<void> GroupCoordinator::apply(MetadataImagePtr image, const MetadataChanges
     rejoin_until_ = std::ranges::any_of(all_links(*image), is_defined) ? Instant::max() : end;
     if (std::ranges::any_of(all_links(*image), carries_tenants)) has_had_link_of_tenants_ = true;
   }
-  if (!changes.deleted_topics.empty()) {
+  if (!changes.deleted_topics.empty() || !changed_deletions(changes).empty() ||
+      (changes.is_snapshot && has_deletions(*image))) {
     const auto note = [&changes](StateMachinePartition& partition) { return note_deleted_topics(partition, changes); };
     co_await partitions().for_each(note);
   }
@@ -124,6 +142,9 @@ Task<void> GroupCoordinator::apply(MetadataImagePtr image, const MetadataChanges
 std::unique_ptr<GroupMachine> GroupCoordinator::make_machine() const {
   auto machine = make_group_machine(settings_, cluster_);
   machine->deleted_topics().follow([this](std::string_view name) { return topic_id_of(name); });
+  machine->deleted_topics().place_of = [this](std::string_view name, CommittedOffset& offset) {
+    return place_of_offset(*newest_image(), name, offset);
+  };
   return machine;
 }
 

@@ -6,6 +6,7 @@
 
 #include "server/coordinator/host/concurrently.h"
 #include "server/coordinator/host/coordinator_measures.h"
+#include "server/metadata/deletions.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {
@@ -53,7 +54,8 @@ ShareCoordinator::ShareCoordinator(const BrokerConfig& config, HostedReplicas& r
     : CoordinatorHost(replicas, config.node_id, partitions_of(config),
                       [this] {
                         return std::make_unique<ShareStateMachine>(settings_, [this](const SharePartitionKey& key) {
-                          return metadata_.image()->topics.find(key.topic_id, PartitionId{key.partition}) != nullptr;
+                          return metadata_.image()->topics.find(key.topic_id, PartitionId{key.partition}) != nullptr ||
+                                 has_deletion(*metadata_.image(), key.topic_id);
                         });
                       }),
       replicas_(replicas),
@@ -97,9 +99,9 @@ Task<bool> ShareCoordinator::remove_if(ShareStateMachine::KeyFilter matches) {
 }
 
 Task<void> ShareCoordinator::apply(MetadataImagePtr image, const MetadataChanges& changes) {
-  co_await CoordinatorHost::apply(std::move(image), changes);
+  co_await CoordinatorHost::apply(image, changes);
   if (is_stopped_) co_return;
-  for (const auto& [id, name] : changes.deleted_topics) deleted_topics_.insert(id);
+  deleted_topics_.merge(topics_gone_for_good(*image, changes));
   if (!is_removing_ && !deleted_topics_.empty())
     background_.spawn("delete the share group state of deleted topics", remove_deleted_topics());
 }

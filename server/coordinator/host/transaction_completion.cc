@@ -3,6 +3,7 @@
 #include "server/coordinator/host/coordinator_measures.h"
 #include "server/coordinator/host/record_cost.h"
 #include "server/coordinator/host/transaction_coordinator.h"
+#include "server/metadata/deletions.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/troubles.h"
@@ -87,6 +88,7 @@ Task<void> TransactionCoordinator::complete(HostedPtr hosted, PreparedTransactio
   };
   PartitionSet unmarked = prepared.metadata.partitions;
   bool is_decided = false;
+  MetadataImagePtr newest;
   CoordinatorMetrics* const metrics = coordinator_metrics(CoordinatorKind::transaction);
   const CoordinatorFlag completing(metrics, CoordinatorLevel::completions, true);
   CoordinatorFlag without_leader(metrics, CoordinatorLevel::markers_without_leader, false);
@@ -96,10 +98,14 @@ Task<void> TransactionCoordinator::complete(HostedPtr hosted, PreparedTransactio
   for (Backoff backoff(kCompletionPauseMin, kCompletionPauseMax); hosted->is_active();) {
     if (!is_decided) is_decided = co_await await_decision(*hosted);
     if (!machine_of(*hosted).is_current(prepared)) unmarked.clear();  // A reversed link has replaced it.
-    if (is_decided && !unmarked.empty()) co_await write_markers(*hosted, prepared, unmarked);
+    if (is_decided && !unmarked.empty()) co_await write_markers(*hosted, prepared, unmarked, newest);
     if (late_at <= clock.now()) report_unmarked(prepared, unmarked);
     without_leader.set(!unmarked.empty() && lacks_a_leader(*dependencies_.metadata.image(), unmarked));
-    if (is_decided && unmarked.empty()) {
+    bool is_done = is_decided && unmarked.empty();
+    if (!newest || newest->last_offset < dependencies_.metadata.image()->last_offset)
+      newest = dependencies_.metadata.image();
+    if (is_done && has_deletions(*newest)) is_done = co_await note_outcome(prepared.metadata, newest);
+    if (is_done) {
       const ProducerGrant recorded = co_await with_fresh_id(record);
       if (recorded.error == ErrorCode::NONE) co_return;
       unstored.set(true);
@@ -111,7 +117,7 @@ Task<void> TransactionCoordinator::complete(HostedPtr hosted, PreparedTransactio
 
 // Removes from `unmarked` the partitions that have their marker now, and those that were deleted.
 Task<void> TransactionCoordinator::write_markers(StateMachinePartition& hosted, const PreparedTransaction& prepared,
-                                                 PartitionSet& unmarked) {
+                                                 PartitionSet& unmarked, MetadataImagePtr& newest) {
   const TransactionMetadata& metadata = prepared.metadata;
   const TransactionMarker marker{metadata.producer, metadata.is_commit(), hosted.leader_epoch(),
                                  metadata.client_version, tenant_prefix_in(prepared.transactional_id)};
@@ -125,9 +131,26 @@ Task<void> TransactionCoordinator::write_markers(StateMachinePartition& hosted, 
   if (unmarked.empty()) co_return;
   // The image of this shard may be older than the transaction, so it cannot show that a topic was deleted.
   const auto read_newest = [this] { return newest_image(); };
-  const MetadataImagePtr newest = co_await call(*dependencies_.replicas.shards().front(), read_newest);
+  newest = co_await call(*dependencies_.replicas.shards().front(), read_newest);
   std::erase_if(unmarked, [&](const TopicPartition& partition) { return !exists_in(*newest, partition); });
   machine_of(hosted).set_unmarked(prepared, unmarked);
+}
+
+// The marker has missed a topic that was deleted during the transaction.  Its leader writes one if the topic returns.
+Task<bool> TransactionCoordinator::note_outcome(const TransactionMetadata& metadata, MetadataImagePtr image) {
+  constexpr std::int64_t kClockSkewMsMax = 600'000;
+  std::vector<Uuid> notes;
+  std::string_view last;
+  for (const TopicPartition& partition : metadata.partitions) {
+    if (std::exchange(last, partition.topic) == partition.topic) continue;
+    for (const DeletionEntry& entry : deletions_of(*image, partition.topic)) {
+      if (entry.is_of_records || metadata.start_ms > entry.time_ms + kClockSkewMsMax) continue;
+      const auto note = find_deletion(*image, entry.id);
+      if (note && !note->commits.contains(metadata.producer.id.value)) notes.push_back(entry.id);
+    }
+  }
+  if (notes.empty() || !store_outcome) co_return true;
+  co_return co_await store_outcome(std::move(notes), metadata.producer.id, metadata.is_commit());
 }
 
 }  // namespace muir::server

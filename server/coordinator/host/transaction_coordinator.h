@@ -56,6 +56,9 @@ class TransactionCoordinator final : public CoordinatorHost<TransactionMachine> 
   // Waits for the background tasks.  Called after stop_serving(), once the partitions are stopped.
   Task<void> close();
 
+  // Stores the outcome of a transaction in these notes of deletions, and returns whether that is done.  May be empty.
+  std::function<Task<bool>(std::vector<Uuid> notes, ProducerId producer, bool is_commit)> store_outcome;
+
  private:
   using HostedPtr = std::shared_ptr<StateMachinePartition>;
   using Grant = std::function<Task<ProducerGrant>(TransactionMachine::FreshId)>;
@@ -79,7 +82,9 @@ class TransactionCoordinator final : public CoordinatorHost<TransactionMachine> 
   // transaction_completion.cc
   void start_completions(StateMachinePartition& hosted);
   Task<void> complete(HostedPtr hosted, PreparedTransaction prepared);
-  Task<void> write_markers(StateMachinePartition& hosted, const PreparedTransaction& prepared, PartitionSet& unmarked);
+  Task<void> write_markers(StateMachinePartition& hosted, const PreparedTransaction& prepared, PartitionSet& unmarked,
+                           MetadataImagePtr& newest);
+  Task<bool> note_outcome(const TransactionMetadata& metadata, MetadataImagePtr image);
   Task<MetadataImagePtr> newest_image() const { co_return newest_image_; }
 
   const Dependencies dependencies_;

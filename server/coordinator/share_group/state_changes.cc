@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/coordinator/share_group/share_group_record.h"
+#include "server/metadata/deletions.h"
 
 namespace muir::server {
 namespace {
@@ -13,7 +14,9 @@ using wire::ErrorCode;
 // Returns the group's topics without those that were deleted while no coordinator had loaded the group.
 StateTopics existing_topics(const StateChanges::Context& context) {
   StateTopics topics = context.group.state_topics;
-  std::erase_if(topics, [&context](const auto& topic) { return context.image.topics.find(topic.first) == nullptr; });
+  std::erase_if(topics, [&context](const auto& topic) {
+    return context.image.topics.find(topic.first) == nullptr && !has_deletion(context.image, topic.first);
+  });
   return topics;
 }
 
@@ -78,8 +81,11 @@ std::vector<ShareStateCommand> StateChanges::remove(const Context& context, cons
     if (!topics.contains(id)) continue;
     removed.insert(id);
     entry = {entry.name, {}, {}, true};
-    for (const auto& [index, registration] : context.image.topics.find(id)->partitions)
-      commands.push_back(command_for(ShareStateOperation::remove, context.group_id, id, index.value));
+    const TopicImage* const topic = context.image.topics.find(id);
+    const std::size_t count =
+        topic != nullptr ? topic->partitions.size() : find_deletion(context.image, id)->partitions.size();
+    for (std::int32_t index = 0; std::cmp_less(index, count); ++index)
+      commands.push_back(command_for(ShareStateOperation::remove, context.group_id, id, index));
   }
   begin(context, recorded, std::move(removed));
   return commands;

@@ -8,6 +8,7 @@
 #include "server/broker/links/links.h"
 #include "server/broker/services/broker_services.h"
 #include "server/errors/to_wire.h"
+#include "server/handlers/steps/deletion_requests.h"
 #include "server/kraft/channel/node_services.h"
 #include "server/metadata/metadata_lease.h"
 #include "server/request/large_request.h"
@@ -35,7 +36,7 @@ LinkResponse link_refusal(RequestContext& ctx, const LinkRequest& request, wire:
 
 // The controller accepts a change only as a request of its own process, which has no principal.
 Task<LinkResponse> serve_link_as_controller(RequestContext& ctx, const LinkRequest& request) {
-  if (link_verb_of(request) != kLinkChangeVerb)
+  if (find_link_call(*link_verb_of(request)).kind != PrivateCall::Kind::change)
     co_return link_refusal(ctx, request, wire::ErrorCode::INVALID_CONFIG, "Send requests about links to a broker.");
   LinkResponse response;
   const ControllerRequest own;
@@ -51,6 +52,10 @@ Task<LinkResponse> serve_link_as_broker(RequestContext& ctx, const LinkRequest& 
   const auto parse = [&] { wanted = read_link_request(request); };
   co_await run_in_background_if_large(ctx, parse);
   if (!wanted) co_return link_response(ctx, request, wanted.error());
+  if (find_link_call(wanted->verb).kind == PrivateCall::Kind::undo) {
+    const LinkReply reply = co_await serve_deletion_call(ctx, std::move(*wanted));
+    co_return link_response(ctx, request, reply);
+  }
   if (find_link_call(wanted->verb).is_logged) {
     log_info("Received a command for a link", field("link", wanted->link), field("command", wanted->verb),
              field("user", ctx.session().principal.name), field("host", ctx.session().client_host));
@@ -69,13 +74,16 @@ Task<LinkResponse> serve_link_as_broker(RequestContext& ctx, const LinkRequest& 
 
 bool is_about_a_link(RequestContext& ctx, const LinkRequest& request) {
   const Session& session = ctx.session();
-  return session.tenancy == nullptr && session.tenant == nullptr && !session.is_forwarded && link_verb_of(request);
+  const auto verb = link_verb_of(request);
+  if (!verb || session.is_forwarded) return false;
+  return session.tenant == nullptr ? session.tenancy == nullptr : find_link_call(*verb).kind == PrivateCall::Kind::undo;
 }
 
 Task<LinkResponse> serve_link_request(RequestContext& ctx, const LinkRequest& request) {
   const auth::Operation operation = find_link_call(*link_verb_of(request)).operation;
   co_await load_cluster_verdict(ctx, operation);
-  if (!ctx.may_cluster(operation)) {
+  const bool is_about_topics = operation == auth::Operation::DESCRIBE || operation == auth::Operation::DELETE;
+  if (!is_about_topics && !ctx.may_cluster(operation)) {
     co_return link_refusal(ctx, request, wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED,
                            fmt::format("Request needs {} permission on the cluster.", auth::name(operation)));
   }

@@ -189,6 +189,8 @@ Task<ApiError> act_on_tenant(RequestContext& ctx, const wire::IncrementalAlterCo
     co_return ApiError(ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Request needs ALTER permission.");
   const auto altered = co_await alter(ctx, request);
   if (altered) co_return ApiError();
+  if (altered.error().kind == ConfigError::Kind::policy_violation)
+    co_return ApiError(ErrorCode::POLICY_VIOLATION, altered.error().message);
   const bool is_of_value = altered.error().kind == ConfigError::Kind::invalid_config;
   co_return ApiError(is_of_value ? ErrorCode::INVALID_CONFIG : ErrorCode::INVALID_REQUEST, altered.error().message);
 }

@@ -8,9 +8,12 @@
 #include <fmt/format.h>
 
 #include "server/kraft/controller/alter_config_resource.h"
+#include "server/kraft/controller/deletion_control.h"
+#include "server/kraft/controller/deletion_notes.h"
 #include "server/kraft/controller/link_control.h"
 #include "server/kraft/controller/link_rules.h"
 #include "server/kraft/controller/system_topic_rules.h"
+#include "server/metadata/links/deletion_calls.h"
 
 namespace muir::server {
 namespace {
@@ -91,7 +94,8 @@ Decision<Response> decide(const DecideContext& context, const Request& request, 
     const auto& added = items.back().resource;
     if (!seen.insert(added).second && added.type != ConfigResourceType::UNKNOWN) twice.insert(added);
   }
-  RecordBatch records;
+  RecordBatch records, notes = RecordBatch::unlimited();
+  std::set<Uuid> noted;
   std::vector<ConfigChange> changes;
   std::set<ConfigResource> told;  // A resource that occurs twice is answered once.
   for (const auto& item : items) {
@@ -102,6 +106,7 @@ Decision<Response> decide(const DecideContext& context, const Request& request, 
       auto outcome = change(context, item);
       error = outcome.error.failed() ? outcome.error : problem_with_linked_configs(context.image(), outcome.change);
       if (!error.failed()) error = problem_with_system_configs(context.image(), outcome.change);
+      if (!error.failed()) error = note_lower_retention(context, outcome.change, noted, notes);
       if (!error.failed()) changes.push_back(std::move(outcome.change));
     }
     auto& result = decision.response.responses.emplace_back();
@@ -112,14 +117,16 @@ Decision<Response> decide(const DecideContext& context, const Request& request, 
   }
   for (const auto& made : changes) write_config_records(made, records);
   for (const auto& made : changes) write_clear_elr_records(context, made, records);
-  if (records.problem().failed()) {
+  if (const ApiError problem = problem_with_notes(notes, records); problem.failed()) {
     for (auto& result : decision.response.responses) {
-      result.error_code = records.problem().code;
-      result.error_message = decision.texts.keep(records.problem().message);
+      result.error_code = problem.code;
+      result.error_message = decision.texts.keep(problem.message);
     }
     return decision;
   }
-  if (!request.validate_only) decision.records = records.take();
+  if (request.validate_only) return decision;
+  decision.records = notes.take();
+  std::ranges::move(records.take(), std::back_inserter(decision.records));
   return decision;
 }
 
@@ -129,6 +136,8 @@ Decision<wire::IncrementalAlterConfigsResponse> decide_incremental_alter_configs
     const DecideContext& context, const wire::IncrementalAlterConfigsRequest& request) {
   if (context.request.principal == nullptr && link_verb_of(request) == kLinkChangeVerb)
     return decide_link_change(context, request);
+  if (context.request.principal == nullptr && link_verb_of(request) == kDeletionChangeVerb)
+    return decide_deletion_change(context, request);
   return decide<wire::IncrementalAlterConfigsRequest, wire::IncrementalAlterConfigsResponse>(
       context, request, [](const DecideContext& in, const Item& item) {
         return alter_config_resource(in, item.resource, item.operations, ConfigTarget::existing_resource);

@@ -13,6 +13,7 @@
 #include "server/kraft/controller/create_topics.h"
 #include "server/kraft/controller/delegation_token_control.h"
 #include "server/kraft/controller/delete_topics.h"
+#include "server/kraft/controller/deletion_notes.h"
 #include "server/kraft/controller/elect_leaders.h"
 #include "server/kraft/controller/leader_updates.h"
 #include "server/kraft/controller/partition_reassignments.h"
@@ -280,6 +281,12 @@ Housekeeping Controller::elect_unclean_leaders(const ControllerRequest& context)
   server::elect_unclean_leaders(context_for(context), records);
   const bool has_more = records.size() >= kElectionsPerStepMax;
   return {.records = records.take(), .has_more = has_more, .reason = "the best log, or unclean.leader.election.enable"};
+}
+
+Housekeeping Controller::sweep_deletions(const ControllerRequest& context) {
+  RecordBatch records = RecordBatch::unlimited();
+  const bool has_more = remove_old_notes(context_for(context), records);
+  return {.records = records.take(), .has_more = has_more};
 }
 
 Housekeeping Controller::sweep_expired_tokens(const ControllerRequest& context) {

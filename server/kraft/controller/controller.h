@@ -187,6 +187,7 @@ class Controller {
   Housekeeping elect_unclean_leaders(const ControllerRequest& context);
   // Every delegation.token.expiry.check.interval.ms.
   Housekeeping sweep_expired_tokens(const ControllerRequest& context);
+  Housekeeping sweep_deletions(const ControllerRequest& context);
 
  private:
   DecideContext context_for(const ControllerRequest& request);

@@ -76,6 +76,8 @@ ControllerService::ControllerService(Shard& shard, MetadataQuorum& quorum, Contr
       log_info("Adding replicas to a system topic", field("topic", request.topics.front().name));
     return Housekeeping{.records = std::move(decision.records), .is_atomic = decision.is_atomic};
   });
+  constexpr std::chrono::seconds kDeletionSweepInterval{5};
+  add(kDeletionSweepInterval, [](Self& self, Context context) { return self.controller_.sweep_deletions(context); });
   add(settings_.token_sweep_interval,
       [](Self& self, Context context) { return self.controller_.sweep_expired_tokens(context); });
 }

@@ -23,6 +23,7 @@ struct ControllerSettings {
   std::int32_t num_partitions = 1;
   std::int16_t default_replication_factor = 1;
   bool delete_topic_enable = true;
+  std::int64_t undelete_retention_ms = 0;
   // The broker of this node lives in the controller's process: when the controller begins, that broker's last session
   // has ended with the process before.  Kafka waits for it to expire, nine seconds after a kill -9.
   bool has_own_broker = false;

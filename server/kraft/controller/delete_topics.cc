@@ -9,9 +9,11 @@
 
 #include <fmt/format.h>
 
+#include "server/kraft/controller/deletion_notes.h"
 #include "server/kraft/controller/link_rules.h"
 #include "server/kraft/controller/system_topic_rules.h"
 #include "server/metadata/link_resources.h"
+#include "server/metadata/protections.h"
 
 namespace muir::server {
 namespace {
@@ -103,24 +105,30 @@ class Deletion {
   }
 
   void remove_resolved() {
-    RecordBatch records;
+    RecordBatch records, notes = RecordBatch::unlimited();
     std::map<Uuid, ApiError> refused;
     for (const auto& [id, name] : doomed_) {
       const TopicImage& topic = *context_.image().topics.find(id);
       auto error = problem_with_linked_deletion(context_.image(), topic);
       if (!error.failed()) error = problem_with_system_deletion(context_.image(), topic);
+      if (auto why = protection_of(context_.image(), name); why && !error.failed())
+        error = ApiError(ErrorCode::POLICY_VIOLATION, std::move(*why));
       if (!error.failed()) error = context_.charge_mutation(topic.partitions.size());
       if (error.failed()) {
         refused.emplace(id, std::move(error));
         continue;
       }
+      note_deleted_topic(context_, topic, notes);
       write_topic_removal(context_.image(), id, records);
     }
+    const ApiError problem = problem_with_notes(notes, records);
     for (const auto& [id, name] : doomed_) {
       const auto found = refused.find(id);
-      answer(name, id, found != refused.end() ? found->second : records.problem());
+      answer(name, id, found != refused.end() ? found->second : problem);
     }
-    if (!records.problem().failed()) decision_.records = records.take();
+    if (problem.failed()) return;
+    decision_.records = notes.take();
+    std::ranges::move(records.take(), std::back_inserter(decision_.records));
   }
 
   void answer(std::optional<std::string_view> name, const Uuid& id, const ApiError& error) {

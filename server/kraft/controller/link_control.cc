@@ -12,6 +12,7 @@
 #include "server/kraft/quorum/metadata_batch.h"
 #include "server/metadata/links/link_configs.h"
 #include "server/metadata/links/link_json.h"
+#include "server/metadata/protections.h"
 #include "server/metadata/system_topics.h"
 #include "server/metadata/topic_rules.h"
 #include "wire/schema/producer_ids_record.h"
@@ -140,6 +141,9 @@ class LinkDecider {
   }
 
   LinkResult<> remove(const Uuid& id) {
+    const std::string& name = image().topics.find(id)->name.name;
+    if (const auto why = protection_of(image(), name))
+      return LinkError{fmt::format("Cannot delete the copy {}. {}", name, *why), true};
     write_topic_removal(image(), id, pending_);
     return apply_pending();
   }

@@ -37,24 +37,6 @@ LinkError lacks_links(std::string_view role, NodeId node) {
           true};
 }
 
-// Static voters are all controllers that can become active.  Others may be registered although they have left.
-LinkResult<> check_link_support(const DecideContext& context, std::int16_t level) {
-  const auto lacks_level = [level](const auto& features) {
-    const auto found = features.find(kLinksFeature);
-    return found == features.end() || found->second.max < level;
-  };
-  const ClusterImage& cluster = context.image().cluster;
-  for (const auto& [id, broker] : cluster.brokers())
-    if (lacks_level(broker->features)) return lacks_links("broker", id);
-  const auto& voters = context.settings.quorum_nodes;
-  for (const auto& [id, controller] : cluster.controllers()) {
-    const bool may_lead = context.request.kraft_version > 0 || contains(voters, id);
-    if (may_lead && id != context.settings.node_id && lacks_level(controller->features))
-      return lacks_links("controller", id);
-  }
-  return {};
-}
-
 LinkResult<> check_room_for_link(const DecideContext& context, const LinkRecord& before, const LinkRecord& after) {
   const bool begins = has_copies_in(after.phase) && !is_unfinished(before);
   if (!begins && links_level_of(after) > links_level_of(before))
@@ -94,6 +76,24 @@ LinkResult<LinkRecord> edit_link(const DecideContext& context, const LinkRecord&
   if (checked) checked = check_room_for_link(context, before, link);
   if (!checked) return checked.error();
   return link;
+}
+
+// Static voters are all controllers that can become active.  Others may be registered although they have left.
+LinkResult<> check_link_support(const DecideContext& context, std::int16_t level) {
+  const auto lacks_level = [level](const auto& features) {
+    const auto found = features.find(kLinksFeature);
+    return found == features.end() || found->second.max < level;
+  };
+  const ClusterImage& cluster = context.image().cluster;
+  for (const auto& [id, broker] : cluster.brokers())
+    if (lacks_level(broker->features)) return lacks_links("broker", id);
+  const auto& voters = context.settings.quorum_nodes;
+  for (const auto& [id, controller] : cluster.controllers()) {
+    const bool may_lead = context.request.kraft_version > 0 || contains(voters, id);
+    if (may_lead && id != context.settings.node_id && lacks_level(controller->features))
+      return lacks_links("controller", id);
+  }
+  return {};
 }
 
 }  // namespace muir::server

@@ -16,4 +16,7 @@ inline constexpr std::size_t kLinkEntryBytesMax = 1 << 20;
 // Returns the link's record after the change.  Checks the limits, and that all nodes support a new link.
 LinkResult<LinkRecord> edit_link(const DecideContext& context, const LinkRecord& before, const LinkChange& change);
 
+// Fails if a broker or a controller lacks this level of muir.links.
+LinkResult<> check_link_support(const DecideContext& context, std::int16_t level);
+
 }  // namespace muir::server

@@ -20,6 +20,8 @@ ControllerSettings ControllerSettings::from(const BrokerConfig& config, const st
   settings.num_partitions = config.num_partitions;
   settings.default_replication_factor = static_cast<std::int16_t>(config.default_replication_factor);
   settings.delete_topic_enable = config.delete_topic_enable;
+  settings.undelete_retention_ms =
+      std::min<std::int64_t>(config.number("muir.undelete.retention.ms"), std::int64_t{1} << 45);
   settings.broker_session_timeout = config.broker_session_timeout_ms;
   settings.election_wait = std::chrono::milliseconds(config.number("muir.election.replica.wait.ms"));
   settings.has_own_broker = config.is_broker;

@@ -70,8 +70,8 @@ LinkResult<LinkCall> read_link_request(const wire::IncrementalAlterConfigsReques
   if (known.kind != PrivateCall::Kind::list && known.kind != PrivateCall::Kind::salt) {
     if (auto named = check_link_name(resource.resource_name); !named) return named.error();
   }
-  const bool only_reads = known.operation == auth::Operation::DESCRIBE_CONFIGS;
-  auto body = read_link_body(resource.unknown_tagged_fields, only_reads ? kReadingBodyBytesMax : kLinkBodyBytesMax);
+  const bool is_small = known.operation == auth::Operation::DESCRIBE_CONFIGS || known.kind == PrivateCall::Kind::undo;
+  auto body = read_link_body(resource.unknown_tagged_fields, is_small ? kReadingBodyBytesMax : kLinkBodyBytesMax);
   if (!body) return body.error();
   const auto end = parse_java_integer<std::int64_t>(resource.configs.front().value.value_or(""));
   return LinkCall{std::string(resource.resource_name), std::string(*verb), std::move(*body), end.value_or(0)};

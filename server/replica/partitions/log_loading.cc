@@ -6,6 +6,7 @@
 
 #include "server/runtime/log.h"
 #include "storage/log/file_names.h"
+#include "storage/log/kept_logs.h"
 #include "storage/log/partition_metadata.h"
 #include "storage/log/unsynced_gap.h"
 
@@ -195,7 +196,8 @@ Result<void> LogLoading::load(Dir& dir, const storage::FoundPartition& found) {
     return ok();
   }
   if (found.name.state == State::stray) {
-    log_warn("Ignored stray partition directory", field("dir", found.path));
+    if (!storage::read_kept_mark(manager_.disk_, found.path).run_inline())
+      log_warn("Ignored stray partition directory", field("dir", found.path));
     return ok();
   }
   const auto topic_id = storage::read_partition_metadata(manager_.disk_, found.path).run_inline();
@@ -223,8 +225,10 @@ Result<void> LogLoading::open(Dir& dir, const storage::FoundPartition& found, co
   const bool is_future = found.name.state == storage::PartitionDirectory::State::future;
   const bool has_other_copy = is_future || (plan_.is_replicated && plan_.is_replicated(key));
   const Offset high_watermark = offset_of(dir.checkpoints.high_watermarks, found.name);
+  storage::LogConfig config = plan_.config_of(found.name.topic);
+  if (plan_.adjust_config) plan_.adjust_config(key.topic_id, config);
   auto log = manager_.open_log({.directory = found.path,
-                                .config = plan_.config_of(found.name.topic),
+                                .config = std::move(config),
                                 .topic_id = key.topic_id,
                                 .clean_shutdown = dir.was_clean && !must_cut,
                                 .recovery_point = offset_of(dir.checkpoints.recovery_points, found.name),

@@ -52,6 +52,8 @@ struct LogLoadPlan {
   std::function<bool(const PartitionKey& key)> is_replicated;
   // Returns zero for an unknown topic.  May be empty.
   std::function<Uuid(const std::string& topic)> topic_id_of;
+  // Adds what depends on the id to the settings of a log.  May be empty.
+  std::function<void(const Uuid& topic_id, storage::LogConfig& config)> adjust_config;
 };
 
 // A log that is open, and what the checkpoint said about it.
@@ -113,6 +115,12 @@ class LogManager {
   Task<Result<std::unique_ptr<storage::Log>>> promote(Pool& pool, TopicIdPartition id, std::string from,
                                                       storage::LogConfig config, Offset log_start_offset,
                                                       Offset log_end_offset);
+
+  // Makes a kept log of each loaded one for which `kept_as` returns a topic.  Blocks, and follows load().
+  void keep_loaded(const std::function<std::string(const Uuid& topic_id, const std::string& topic)>& kept_as);
+  // Opens the kept log of `topic` as that of `id`.  Returns nothing if no directory that is online has it.
+  Task<Result<std::optional<OpenedLog>>> restore(Pool& pool, TopicIdPartition id, std::string topic,
+                                                 storage::LogConfig config);
 
   // Where this partition shall be created, should it come here: a move that was asked for too early (KIP-113).
   void prefer(const TopicIdPartition& id, std::string dir);

@@ -51,9 +51,15 @@ Task<Result<void>> Partition::close() {
   co_return co_await core_.log->close();
 }
 
-Task<Result<std::string>> Partition::delete_log() {
+Task<Result<std::string>> Partition::delete_log(std::string kept_as) {
   const auto self = shared_from_this();
   const auto turn = co_await core_.changes.turn();
+  if (!kept_as.empty()) {
+    const auto kept = co_await core_.log->keep(kept_as, core_.log->log_end_offset() >= core_.lost_end);
+    if (kept) co_return std::string();
+    log_warn("Cannot keep a deleted partition", field("partition", core_.id.to_string()),
+             field("error", kept.error().message()));
+  }
   co_return co_await core_.log->mark_deleted();
 }
 

@@ -76,8 +76,9 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
 
   // Fails waiting and later requests with `why`.  The log stays open until close() or delete_log().
   void stop(ReplicaErrc why);
-  Task<Result<void>> close();              // For a clean stop: flushed, snapshot taken.
-  Task<Result<std::string>> delete_log();  // Renames the directory; yields its new path.
+  Task<Result<void>> close();  // For a clean stop: flushed, snapshot taken.
+  // With the name of a topic, it tries to make a kept log instead, and then returns an empty text.
+  Task<Result<std::string>> delete_log(std::string kept_as = {});  // Renames the directory; yields its new path.
   bool is_stopped() const { return core_.stopped.has_value(); }
 
  private:

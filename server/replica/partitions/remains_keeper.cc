@@ -1,9 +1,15 @@
 #include "server/replica/partitions/remains_keeper.h"
 
 #include <algorithm>
+#include <deque>
 #include <vector>
 
+#include "server/metadata/deletions.h"
+#include "server/metadata/protections.h"
+#include "server/replica/partitions/returned_replicas.h"
 #include "server/runtime/log.h"
+#include "storage/disk/file_system_space.h"
+#include "storage/log/kept_logs.h"
 #include "storage/log/partition_metadata.h"
 #include "storage/log/stray_directories.h"
 
@@ -12,6 +18,15 @@ namespace {
 
 constexpr std::int64_t kRemainsDirectoryBytes = 1 << 20;  // A directory counts as this much, which limits their number.
 constexpr std::uint64_t kRemainsStepBytes = 4 << 20;
+
+constexpr std::int64_t kKeptLogBytes = 32 << 10;  // Counts for the directory and the small files.
+
+// Returns how much less than a tenth of the disk, or than 20 GiB, is free.  Blocks.
+std::int64_t missing_room(const std::string& log_dir) {
+  constexpr std::int64_t kFreeBytesMax = std::int64_t{20} << 30;
+  const auto space = storage::file_system_space(log_dir);
+  return space ? std::min(space->total_bytes / 10, kFreeBytesMax) - space->usable_bytes : 0;
+}
 
 // Stores the batches, and returns the offset after them.  Blocks.
 Result<Offset> store_remains(storage::Disk& disk, const std::string& path, const storage::LogSlice& slice) {
@@ -32,7 +47,10 @@ Result<Offset> store_remains(storage::Disk& disk, const std::string& path, const
 }  // namespace
 
 RemainsKeeper::RemainsKeeper(const BrokerConfig& config, LogManager& logs, Pool& pool)
-    : bytes_max_(config.number("muir.log.remains.max.bytes")),
+    : self_(config.node_id),
+      limits_kept_logs_(config.given().contains("muir.log.remains.max.bytes")),
+      check_interval_(config.log_retention_check_interval_ms),
+      bytes_max_(config.number("muir.log.remains.max.bytes")),
       age_max_ms_(config.number("muir.log.remains.retention.ms")),
       logs_(logs),
       pool_(pool) {}
@@ -90,41 +108,154 @@ bool RemainsKeeper::reserve(std::int64_t bytes, std::int64_t limit_bytes) {
   return false;
 }
 
-Task<void> RemainsKeeper::remove_expired(MetadataImagePtr image) {
-  if (image->last_offset == kNoOffset || (std::exchange(has_counted_, true) && used_bytes_ == 0)) co_return;
-  const std::int64_t now_ms = Shard::current()->clock().wall_ms();
-  const std::vector<LogManager::DirStatus> dirs = logs_.dirs();
-  std::int64_t difference = -used_bytes_;
-  for (const LogManager::DirStatus& dir : dirs) {
-    if (!dir.is_online) continue;
-    const auto remove = [&] { return remove_expired_in(dir.path, *image, now_ms); };
-    const auto left = co_await pool_.run(remove);
-    if (!left)
-      log_warn("Cannot remove expired remains", field("dir", dir.path), field("error", left.error().message()));
-    if (left) difference += *left;
-  }
-  used_bytes_ += difference;
+void RemainsKeeper::follow(MetadataImagePtr image, bool has_news) {
+  image_ = std::move(image);
+  has_news_ |= has_news;
 }
 
-// Returns the size of what is left.  Blocks.
-Result<std::int64_t> RemainsKeeper::remove_expired_in(const std::string& log_dir, const MetadataImage& image,
-                                                      std::int64_t now_ms) {
+Task<bool> RemainsKeeper::hold(Uuid id) {
+  const auto turn = co_await removals_.turn();
+  Hold& held = holds_[id];
+  if (!held.is_room_needed) held.until = Shard::current()->clock().now() + std::chrono::minutes{1};
+  co_return !held.is_room_needed;
+}
+
+Task<void> RemainsKeeper::remove_expired() {
+  constexpr int kPauseFactor = 4;
+  constexpr std::chrono::seconds kGrowthInterval{5};
+  if (!image_ || image_->last_offset == kNoOffset || (!has_news_ && used_bytes_ == 0 && !has_deletions(*image_)))
+    co_return;
+  const Clock& clock = Shard::current()->clock();
+  const Instant began = clock.now();
+  std::vector<LogManager::DirStatus> dirs = logs_.dirs();
+  std::erase_if(dirs, [](const LogManager::DirStatus& dir) { return !dir.is_online; });
+  const auto lacks_room = [&] {
+    return std::ranges::any_of(dirs, [](const auto& dir) { return missing_room(dir.path) > 0; });
+  };
+  bool is_due = has_news_ || began - checked_at_ >= check_interval_ ||
+                ((has_growing_logs_ || !holds_.empty()) && began - checked_at_ >= kGrowthInterval);
+  if (!is_due && has_deletions(*image_)) is_due = co_await pool_.run(lacks_room);
+  if (!is_due || began - checked_at_ < kPauseFactor * check_time_) co_return;
+
+  const auto turn = co_await removals_.turn();
+  has_news_ = false;
+  has_growing_logs_ = std::ranges::any_of(deletions_with_prefix(*image_, ""), &DeletionEntry::is_of_records);
+  std::erase_if(holds_, [began](const auto& held) { return held.second.until < began; });
+  std::int64_t difference = -used_bytes_;
+  std::vector<Entry> all;
+  for (const LogManager::DirStatus& dir : dirs) {
+    std::vector<Entry> left = co_await remove_expired_in(dir.path);
+    std::int64_t kept_bytes = 0;
+    for (const Entry& entry : left) (entry.is_kept_log ? kept_bytes : difference) += entry.bytes;
+    std::erase_if(left, [](const Entry& entry) { return !entry.is_kept_log; });
+    const auto measure = [&] { return missing_room(dir.path); };
+    const std::int64_t missing = co_await pool_.run(measure);
+    co_await make_room(left, kept_bytes - missing, "the disk is nearly full");
+    std::ranges::move(left, std::back_inserter(all));
+  }
+  used_bytes_ += difference;
+  const std::int64_t room = limits_kept_logs_ ? bytes_max_ - used_bytes_ : INT64_MAX;
+  co_await make_room(all, room, "muir.log.remains.max.bytes is reached");
+  checked_at_ = clock.now();
+  check_time_ = std::min<Instant::duration>(checked_at_ - began, std::chrono::seconds{1});
+}
+
+// Blocks.
+std::vector<RemainsKeeper::Entry> RemainsKeeper::list(const std::string& log_dir) const {
   const auto strays = storage::list_stray_directories(logs_.disk(), log_dir);
-  if (!strays) return strays.error();
-  std::int64_t left = 0;
+  if (!strays) {
+    log_warn("Cannot remove expired remains", field("dir", log_dir), field("error", strays.error().message()));
+    return {};
+  }
+  std::vector<Entry> entries;
   for (const storage::StrayDirectory& stray : *strays) {
     if (!stray.kept_at_ms) continue;
-    const auto topic_id = storage::read_partition_metadata(logs_.disk(), stray.found.path).run_inline();
-    const bool is_deleted = topic_id && *topic_id && image.topics.find(**topic_id) == nullptr;
-    if (!is_deleted && now_ms - *stray.kept_at_ms < age_max_ms_) {
-      left += kRemainsDirectoryBytes + static_cast<std::int64_t>(stray.size_bytes);
+    const auto read = storage::read_partition_metadata(logs_.disk(), stray.found.path).run_inline();
+    const Uuid id = read ? read->value_or(kZeroUuid) : kZeroUuid;
+    const bool is_kept_log = storage::is_kept_log(stray.found, id);
+    const std::int64_t bytes =
+        static_cast<std::int64_t>(stray.size_bytes) + (is_kept_log ? kKeptLogBytes : kRemainsDirectoryBytes);
+    entries.push_back({stray.found.path, std::string(owner_prefix_of(stray.found.name.topic)), id,
+                       is_kept_log && stray.segments.empty() ? 0 : bytes, *stray.kept_at_ms, is_kept_log});
+  }
+  return entries;
+}
+
+// Returns what is left, except the logs that are about to return.
+Task<std::vector<RemainsKeeper::Entry>> RemainsKeeper::remove_expired_in(std::string log_dir) {
+  const auto list_here = [&] { return list(log_dir); };
+  std::vector<Entry> entries = co_await pool_.run(list_here);
+  std::ranges::sort(entries, {}, &Entry::id);
+  std::vector<Entry> left;
+  std::optional<DeletionNote> note;
+  TurnBudget budget;
+  for (Entry& entry : entries) {
+    if (budget.is_spent(4)) co_await budget.next();
+    if (!note || note->id != entry.id) note = find_deletion(*image_, entry.id);
+    bool stays = note && !note->has_returned;
+    if (!entry.is_kept_log) {
+      stays = (note || entry.id.is_zero() || image_->topics.find(entry.id) != nullptr) &&
+              Shard::current()->clock().wall_ms() - entry.time_ms < age_max_ms_;
+    } else if (note) {
+      if (uses_kept_log(*note, LogManager::partition_of(entry.path).partition, self_)) continue;
+      entry.time_ms = note->time_ms;
+      entry.is_of_records = note->is_of_records();
+    }
+    if (stays) {
+      left.push_back(std::move(entry));
       continue;
     }
-    const auto removed = storage::remove_partition_directory(logs_.disk(), stray.found.path).run_inline();
-    if (!removed) return removed.error();
-    log_info("Removed expired remains", field("dir", stray.found.path));
+    const auto remove = [&] { return storage::remove_partition_directory(logs_.disk(), entry.path).run_inline(); };
+    const auto removed = co_await pool_.run(remove);
+    if (removed) log_info("Removed expired remains", field("dir", entry.path));
+    if (!removed)
+      log_warn("Cannot remove expired remains", field("dir", entry.path), field("error", removed.error().message()));
   }
-  return left;
+  co_return left;
+}
+
+// The owner that has the most loses its oldest logs, so a tenant's loop pushes out only its own.
+Task<void> RemainsKeeper::make_room(std::vector<Entry>& entries, std::int64_t bytes_max, const char* reason) {
+  struct Share {
+    std::deque<Entry*> entries;
+    std::int64_t bytes = 0;
+    std::int64_t limit = INT64_MAX;
+  };
+  std::ranges::stable_sort(entries, {}, &Entry::time_ms);
+  std::map<std::string, Share> shares;
+  std::int64_t total = 0;
+  for (Entry& entry : entries) {
+    if (entry.bytes == 0) continue;
+    Share& share = shares[entry.owner];
+    if (share.entries.empty() && limit_of_tenant) share.limit = limit_of_tenant(entry.owner).value_or(INT64_MAX);
+    share.entries.push_back(&entry);
+    share.bytes += entry.bytes;
+    total += entry.bytes;
+  }
+  const auto rank = [](const auto& one) { return std::pair(one.second.bytes > one.second.limit, one.second.bytes); };
+  while (total > 0) {
+    Share& share = std::ranges::max_element(shares, {}, rank)->second;
+    const bool exceeds_limit = share.bytes > share.limit;
+    if (!exceeds_limit && total <= bytes_max) break;
+    Entry& entry = *share.entries.front();
+    share.entries.pop_front();
+    share.bytes -= entry.bytes;
+    total -= std::exchange(entry.bytes, 0);
+    if (const auto held = holds_.find(entry.id); held != holds_.end()) {
+      held->second.is_room_needed = true;
+      continue;
+    }
+    const auto remove = [&] {
+      return (entry.is_of_records ? storage::remove_kept_segments : storage::remove_kept_log)(logs_.disk(), entry.path)
+          .run_inline();
+    };
+    const auto removed = co_await pool_.run(remove);
+    static thread_local LogRateLimiter limiter;
+    if (limiter.admits(Shard::current()->clock().now()))
+      log_warn("Removing a deleted partition before its time", field("dir", entry.path),
+               field("reason", exceeds_limit ? "its tenant's limit is reached" : reason),
+               field("error", removed ? "" : removed.error().message()));
+  }
 }
 
 }  // namespace muir::server

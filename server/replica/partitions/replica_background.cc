@@ -146,9 +146,8 @@ void ReplicaManager::start() {
                            [this] { return checkpoints_.write_log_offsets(); }));
   tasks.spawn("logs that could not be created",
               periodic.run(kCreationRetry, kCreationRetry, [this] { return create_missing_logs(); }));
-  const auto retention_every = config_->log_retention_check_interval_ms;
   tasks.spawn("expiry of remains",
-              periodic.run(retention_every, retention_every, [this] { return remains_->remove_expired(image_); }));
+              periodic.run(kChoresInterval, kChoresInterval, [this] { return remains_->remove_expired(); }));
   tasks.spawn("removal of deleted partitions",
               periodic.run(kChoresInterval, kChoresInterval, [this] { return logs_.remove_deleted(pool_); }));
 }

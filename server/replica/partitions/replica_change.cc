@@ -14,10 +14,10 @@ Task<DeletedLog> delete_future(std::shared_ptr<FutureReplica> future) {
   co_return deleted;
 }
 
-Task<DeletedLog> delete_replica(std::shared_ptr<Partition> partition, ReplicaErrc why) {
+Task<DeletedLog> delete_replica(std::shared_ptr<Partition> partition, ReplicaErrc why, std::string kept_as) {
   partition->stop(why);
   DeletedLog deleted{partition->log().directory(), "", partition->log().config().file_delete_delay_ms};
-  const auto renamed = co_await partition->delete_log();
+  const auto renamed = co_await partition->delete_log(std::move(kept_as));
   if (renamed) {
     deleted.renamed_to = *renamed;
     log_info("Deleted partition", field("partition", partition->id().to_string()), field("removed_from", *renamed));
@@ -102,7 +102,8 @@ Task<std::vector<DeletedLog>> apply_at_home(ShardReplicas& replicas, const Parti
     if (partition == nullptr) continue;
     co_await begin_following(host, followers);  // Producers must not wait for the syncs of deletions.
     const auto why = gone ? ReplicaErrc::unknown_topic_or_partition : ReplicaErrc::not_leader_or_follower;
-    auto log = co_await delete_replica(partition, why);
+    const std::string kept_as = gone && change.note ? change.note->topic : "";
+    auto log = co_await delete_replica(partition, why, kept_as);
     deleted.push_back(std::move(log));
     const auto future = co_await partition->mover().give_up_future();
     if (future == nullptr) continue;

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "server/metadata/deletions.h"
 #include "server/metadata/partition_registration.h"
 #include "server/replica/partitions/hosted_replicas.h"
 #include "server/replica/partitions/log_manager.h"
@@ -27,11 +28,12 @@ struct ReplicaChange {
   storage::LogConfig config;
   std::int32_t min_insync_replicas = 1;
   ThrottledRoles throttled;
-  bool is_new = false;              // It did not exist before, so that no directory can hold a former replica.
-  Uuid directory;                   // Where the controller wants it.
-  std::optional<OpenedLog> log;     // Its log, if it was not hosted before.
-  std::optional<OpenedLog> future;  // And the one that was to take its place.
-  Error open_error;                 // Why there is none.
+  bool is_new = false;                       // It did not exist before, so that no directory can hold a former replica.
+  Uuid directory;                            // Where the controller wants it.
+  std::optional<OpenedLog> log;              // Its log, if it was not hosted before.
+  std::optional<OpenedLog> future;           // And the one that was to take its place.
+  Error open_error;                          // Why there is none.
+  std::shared_ptr<const DeletionNote> note;  // If set, a removed log is kept, and a new one may have been.
 };
 
 // A log that has left its partition's place.

@@ -10,6 +10,7 @@
 #include "server/replica/partitions/log_cleaner.h"
 #include "server/replica/partitions/log_config_of.h"
 #include "server/replica/partitions/remains_keeper.h"
+#include "server/replica/partitions/returned_replicas.h"
 #include "server/replica/partitions/storage_wait.h"
 #include "server/runtime/log.h"
 
@@ -52,6 +53,7 @@ storage::LogConfig log_config_in(const MetadataImage& image, const TopicImage* t
   storage::LogConfig log = log_config_of(config, broker);
   log.is_copy = topic != nullptr && find_copy(image, topic->id).has_value();
   log.is_closed = topic != nullptr && is_marked(image, topic->id, TopicMark::closed);
+  if (topic != nullptr) add_deletion_settings(image, topic->id, log);
   const bool is_in_drill = topic != nullptr && is_marked(image, topic->id, TopicMark::drill);
   if (log.is_copy || is_in_drill) log.retention_bytes = log.retention_ms = -1;
   if (is_in_drill) {  // A truncation has to restore the copy.
@@ -69,6 +71,11 @@ storage::LogConfig log_config_in(const MetadataImage& image, const TopicImage* t
 // A replica that may be in an offline directory is not created.  The controller knows of that directory.
 bool has_failed_to_create_log(const ReplicaChange& change) {
   return change.open_error && change.open_error != ReplicaErrc::kafka_storage_error;
+}
+
+std::shared_ptr<const DeletionNote> shared_note(const MetadataImage& image, const Uuid& id) {
+  auto note = find_deletion(image, id);
+  return note ? std::make_shared<const DeletionNote>(std::move(*note)) : nullptr;
 }
 
 void warn_of_missing_store(const TopicImage& topic) {
@@ -156,7 +163,8 @@ Task<Result<void>> ReplicaManager::load(MetadataImagePtr image) {
   LogLoadPlan plan;
   plan.is_assigned_here = [&](const PartitionKey& key) {
     const auto* registration = image->topics.find(key.topic_id, key.partition);
-    return registration != nullptr && contains(registration->replicas, config_->node_id);
+    return registration != nullptr ? contains(registration->replicas, config_->node_id)
+                                   : has_deletion(*image, key.topic_id);
   };
   plan.directory_of = [&](const PartitionKey& key) {
     const auto* registration = image->topics.find(key.topic_id, key.partition);
@@ -177,16 +185,32 @@ Task<Result<void>> ReplicaManager::load(MetadataImagePtr image) {
     const TopicImage* const topic = image->topics.find(StoredTopicView(name));
     return topic != nullptr ? topic->id : kZeroUuid;
   };
+  plan.adjust_config = [&](const Uuid& id, storage::LogConfig& config) { add_deletion_settings(*image, id, config); };
+  // This broker has missed a deletion, and perhaps the return under another name.
+  const auto kept_as = [&](const Uuid& id, const std::string& name) {
+    if (plan.topic_id_of(name) == id) return std::string();
+    const auto note = find_deletion(*image, id);
+    const TopicImage* const topic = image->topics.find(id);
+    const bool is_shortened = topic != nullptr && name.size() > 200 && topic->name.name.starts_with(name);
+    return is_shortened ? "" : note.value_or(DeletionNote{id, name}).topic;
+  };
   const auto withheld = co_await withdrawals_.withhold_incomplete(image, config_->node_id);
   if (!withheld) co_return withheld;
-  co_await remains_->remove_expired(image);
-  co_return co_await pool_.run([&] { return logs_.load(plan); });
+  remains_->follow(image, true);
+  co_await remains_->remove_expired();
+  const auto load_all = [&] {
+    const auto loaded = logs_.load(plan);
+    if (loaded) logs_.keep_loaded(kept_as);
+    return loaded;
+  };
+  co_return co_await pool_.run(load_all);
 }
 
 Task<void> ReplicaManager::apply(MetadataImagePtr image, const MetadataChanges& changes) {
   const auto turn = co_await changes_.turn();
   const MetadataImagePtr before = std::exchange(image_, image);
   liveness_.set(image);
+  remains_->follow(image, false);
 
   // Removals first: a topic that was created anew under its old name wants the same directory name.
   Changes removals(replicas_.shards().size());
@@ -213,6 +237,9 @@ Task<void> ReplicaManager::apply(MetadataImagePtr image, const MetadataChanges& 
   co_await resume_moves(plan);
   report_lost_directories(plan);
   co_await reconfigure(*image, &changes);
+  if (std::exchange(has_restored_logs_, false)) co_await checkpoints_.write_log_offsets();
+  co_await end_interrupted_transactions(replicas_, *image, changes, config_->node_id);
+  remains_->follow(image, changes.is_snapshot || !changed_deletions(changes).empty());
 }
 
 void ReplicaManager::plan_removals(const MetadataImage& before, const MetadataImage& after,
@@ -221,15 +248,18 @@ void ReplicaManager::plan_removals(const MetadataImage& before, const MetadataIm
   for (const auto& [id, name] : changes.deleted_topics) deleted.insert(id);
   if (changes.is_snapshot)
     for (const auto& [id, topic] : before.topics.by_id())
-      if (after.topics.find(id) == nullptr) deleted.insert(id);
+      if (const TopicImage* const now = after.topics.find(id); now == nullptr || now->name != topic->name)
+        deleted.insert(id);
 
   for (const Uuid& id : deleted) {
     const TopicImage* const topic = before.topics.find(id);
     if (topic == nullptr) continue;
+    const auto note = shared_note(after, id);
     for (const auto& [partition, registration] : topic->partitions) {
       const PartitionKey key{id, partition};
       hosted_.erase(key);
-      plan[replicas_.shard_index(key)].push_back({ReplicaChange::Kind::remove, {key, topic->name}});
+      plan[replicas_.shard_index(key)].push_back(
+          {.kind = ReplicaChange::Kind::remove, .id = {key, topic->name}, .note = note});
     }
   }
 }
@@ -240,6 +270,7 @@ void ReplicaManager::plan_topic(const MetadataImage& before, const MetadataImage
   const storage::LogConfig log_config = log_config_in(after, &topic, config, *config_);
   const bool has_same_mark = log_config.is_copy == find_copy(before, topic.id).has_value();
   const TopicImage* const known = has_same_mark ? before.topics.find(topic.id) : nullptr;
+  const auto note = shared_note(after, topic.id);
   for (const auto& [partition, then, now] : changed_partitions(known, topic)) {
     const PartitionKey key{topic.id, partition};
     ReplicaChange change{ReplicaChange::Kind::host, {key, topic.name}, replication_of(*now)};
@@ -253,6 +284,10 @@ void ReplicaManager::plan_topic(const MetadataImage& before, const MetadataImage
       // What was there when we started is not new, although we hear of it for the first time.
       change.is_new = before.topics.find(topic.id, partition) == nullptr && before.last_offset != kNoOffset;
       change.directory = now->directory_of(config_->node_id);
+      if (note && uses_kept_log(*note, partition, config_->node_id)) {
+        change.note = note;
+        change.is_new = false;
+      }
     } else {
       hosted_.erase(key);
       change.kind = ReplicaChange::Kind::remote;
@@ -262,9 +297,14 @@ void ReplicaManager::plan_topic(const MetadataImage& before, const MetadataImage
 }
 
 Task<void> ReplicaManager::open_log(ReplicaChange& change) {
-  if (auto loaded = logs_.take(change.id.key)) {
-    change.log = std::move(*loaded);
-  } else {
+  change.log = logs_.take(change.id.key);
+  if (!change.log && change.note) {
+    auto restored = co_await logs_.restore(pool_, change.id, change.note->topic, change.config);
+    if (restored) change.log = std::move(*restored);
+    if (!restored) change.open_error = restored.error();
+    has_restored_logs_ = true;
+  }
+  if (!change.log && !change.open_error) {
     StorageWait waiting(shard_.clock().now());
     auto created =
         co_await logs_.create(pool_, change.id, change.directory, change.is_new, change.config, first_epoch_of(change));
@@ -368,6 +408,8 @@ Task<void> ReplicaManager::create_missing_logs() {
   co_await open_logs(plan);
   co_await carry_out(plan);
   report_lost_directories(plan);
+  const MetadataChanges all{.is_snapshot = true};
+  if (has_restored_logs_) co_await end_interrupted_transactions(replicas_, *image_, all, config_->node_id);
 }
 
 PartitionHost ReplicaManager::host_on(std::size_t shard) {
@@ -440,6 +482,8 @@ Task<void> ReplicaManager::reconfigure(const MetadataImage& image, const Metadat
   } else {
     for (const Uuid& id : changed_copies(*changes))
       if (const TopicImage* topic = image.topics.find(id)) topics.push_back(topic);
+    for (const auto& [id, name] : changed_deletions(*changes))
+      if (const TopicImage* topic = image.topics.find(StoredTopicView(name))) topics.push_back(topic);
     for (const ConfigResource& resource : changes->configs)
       if (resource.type == ConfigResourceType::TOPIC)
         if (const TopicImage* topic = image.topics.find(StoredTopicView(resource.name))) topics.push_back(topic);

@@ -79,6 +79,7 @@ class ReplicaManager final : public MetadataSubscriber {
   Task<void> set_broker_config(BrokerConfigPtr config);
 
   LogCleaner& cleaner() { return *cleaner_; }
+  RemainsKeeper& remains() { return *remains_; }
 
   // AlterReplicaLogDirs for one partition; see LogDirMoves::alter().
   Task<Result<void>> alter_log_dir(StoredTopic topic, PartitionId partition, std::string dir);
@@ -150,6 +151,7 @@ class ReplicaManager final : public MetadataSubscriber {
   std::vector<std::string> dirty_;  // The directories with a log that could not be closed.
   std::unordered_set<PartitionKey> hosted_;
   std::unordered_set<Uuid> topics_without_log_;  // The log of one of their partitions could not be created.
+  bool has_restored_logs_ = false;
   OffsetCheckpoints checkpoints_;
   std::unique_ptr<LogCleaner> cleaner_;
   std::unique_ptr<RemainsKeeper> remains_;

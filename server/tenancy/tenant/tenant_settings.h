@@ -76,6 +76,7 @@ struct TenantSettings {
 
   std::string name;
   TenantState state = TenantState::active;
+  std::optional<std::int64_t> delete_at_ms;  // Ends the period of grace of a suspended tenant.
   std::string secret;  // The cluster id and the key for topic ids are derived from it.  Never logged.
   bool is_encrypted = false;
 

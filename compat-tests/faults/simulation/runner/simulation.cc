@@ -11,6 +11,7 @@
 #include "compat-tests/faults/simulation/faults/unclean_elections.h"
 #include "compat-tests/faults/simulation/runner/link_operator.h"
 #include "compat-tests/faults/simulation/runner/standby_operator.h"
+#include "compat-tests/faults/simulation/runner/undelete_operator.h"
 #include "compat-tests/faults/simulation/system/heap.h"
 #include "compat-tests/faults/simulation/system/journal.h"
 #include "compat-tests/faults/simulation/system/socket.h"
@@ -100,10 +101,12 @@ class Simulation {
     if (has_free_faults(scenario)) prepare_free_faults();
     if (has_tiering(scenario)) cluster_.layout.store = std::make_shared<Disk>();
     has_standby_ = has_standby(scenario);
+    undeletes_ = has_standby_ && scenario.seed % 1'000'000 >= 750'000;
     if (has_link(scenario) && !has_standby_) link_.emplace(cluster_, context_, random_.branch("link"));
   }
 
   void run() {
+    if (undeletes_) return run_undelete_seed(cluster_, schedule_, random_.branch("undelete"));
     if (has_standby_) return run_standby_seed(cluster_, schedule_, destination_schedule_, random_.branch("standby"));
     link_ ? choose_linked_workloads() : choose_workloads();
     for (const auto& [key, value] : context_.tiered_topic) note(fmt::format("tiered topics: {}={}", key, value));
@@ -209,6 +212,7 @@ class Simulation {
   std::size_t prepared_ = 0;
   bool is_healed_ = false;
   bool has_standby_ = false;
+  bool undeletes_ = false;
 };
 
 }  // namespace

@@ -3,6 +3,7 @@ import { aclsScreen, usersScreen } from "./access.js";
 import { quorumScreen, reassignmentsScreen, transactionsScreen } from "./activity.js";
 import { get, session } from "./api.js";
 import { brokersScreen, logDirsScreen, overviewScreen } from "./cluster.js";
+import { deletionsScreen } from "./deletions.js";
 import { errorBox, heading, replace, route, stack, warnings } from "./dom.js";
 import { groupsScreen } from "./groups.js";
 import { linksScreen } from "./links.js";
@@ -15,7 +16,7 @@ const SCREENS = new Map([
   ["overview", overviewScreen], ["brokers", brokersScreen], ["topics", topicsScreen], ["groups", groupsScreen],
   ["users", usersScreen], ["acls", aclsScreen], ["quotas", quotasScreen], ["log-dirs", logDirsScreen],
   ["tenants", tenantsScreen], ["transactions", transactionsScreen], ["reassignments", reassignmentsScreen],
-  ["quorum", quorumScreen], ["links", linksScreen],
+  ["quorum", quorumScreen], ["links", linksScreen], ["deletions", deletionsScreen],
 ]);
 const THEMES = ["system", "light", "dark"];
 

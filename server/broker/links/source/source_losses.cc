@@ -16,7 +16,9 @@ constexpr std::chrono::milliseconds kComparisonPause{200};
 LinkResult<> check_compared(const MetadataImage& image, const CopySurvey& survey, const SourceLayout& layout,
                             const std::map<Uuid, std::string>& survivors) {
   LinkResult<> compared;
-const bool has_current_copy = std::ranges::any_of(survey, [](const SurveyedPartition& copy) { return copy.start < copy.end && copy.source_epoch >= 0 && !copy.is_retrying; });
+  const bool has_current_copy = std::ranges::any_of(survey, [](const SurveyedPartition& copy) {
+    return copy.start < copy.end && copy.source_epoch >= 0 && !copy.is_retrying;
+  });
   for (const SurveyedPartition& copy : survey) {
     const auto name = survivors.find(copy.topic_id);
     if (name == survivors.end()) continue;
@@ -28,8 +30,8 @@ const bool has_current_copy = std::ranges::any_of(survey, [](const SurveyedParti
     }
     const SourcePartition* const there = layout.partition(name->second, copy.partition);
     if (there == nullptr || copy.start == copy.end) continue;
-// A source that starts has no leaders yet.  One that stays offline must not stop the offsets of the others.
-if (there->leader == kNoNode && has_current_copy) continue;
+    // A source that starts has no leaders yet.  One that stays offline must not stop the offsets of the others.
+    if (there->leader == kNoNode && has_current_copy) continue;
     if (copy.is_retrying || (copy.problem.empty() && copy.source_epoch != there->leader_epoch))
       compared = LinkError{partition_name_in(image, copy) + " has not been compared with its leader at the source."};
   }

@@ -1,0 +1,92 @@
+#!/usr/bin/env python3
+"""Tenants undo their own deletions, and keep no more than their share."""
+
+import time
+import unittest
+
+from harness.polling import eventually
+from operations.links import copied_logs as logs
+from operations.links import mirrored as m
+from operations.undelete.keeping import Keeping
+
+
+class Tenants(Keeping):
+    def test_encrypted_topics_and_records_return_under_other_names(self) -> None:
+        side = self.start(3, tenant=("encryption=true",))
+        side.create_topic("orders")
+        for value in b"a", b"b":
+            side.produce("orders", [value])
+        logs.delete_records(side, "orders", 1)
+        self.topic("undelete", "orders", "--as", "head")
+        self.delete("orders")
+        self.topic("undelete", "orders", "--as", "tail")
+        side.cluster.wait_until_whole("acme_aes_head", 1)
+        with logs.stopped(side.leader("head")):
+            self.assertEqual((self.values("head"), self.values("tail")), (["0=a"], ["1=b"]))
+
+    def test_tiered_objects_stay_until_the_purge(self) -> None:
+        side = self.start(tenant=("encryption=true",), is_tiered=True)
+        side.muir("topic", "create", "acme_aes_orders", "-cremote.storage.enable=true", "-clocal.retention.ms=1", "-csegment.ms=1")
+        side.produce("orders", [b"a"])
+        eventually("the segment is only remote", lambda: not (logs.folder_of(side.nodes[0], "acme_aes_orders") / f"{0:020}.log").exists())
+        self.delete("orders")
+        time.sleep(1)  # Ten rounds of tiering.
+        with logs.stopped(side.nodes[0]):
+            pass
+        self.topic("undelete", "orders", "--as", "saved")
+        side.produce("saved", [b"b"])
+        self.assertEqual(self.values("saved"), ["0=a", "1=b"])
+        self.delete("saved")
+        self.assertTrue(list(self.folder.glob("store/**/*.log")))
+        self.topic("purge", "saved", "--yes")
+        m.becomes(lambda: list(self.folder.glob("store/**/*.log")) + self.kept(), [])
+
+    def test_a_tenant_reaches_only_its_own_within_its_limits(self) -> None:
+        side = self.start(tenant=("max.topics=1",))
+        for verb in ("create",), ("delete", "--yes"):
+            side.muir("topic", *verb, "secret")
+        self.assertEqual(self.problems(), {})
+        self.refused("No such deletion", "topic", "undelete", "--since", "1h")
+        self.refused("Only the operator", "topic", "deleted", "--tenant", "acme")
+        self.assertIn("another tenant", side.try_muir("topic", "undelete", "secret", "--as", "acme__gift").stderr)
+        side.create_topic("orders")
+        self.delete("orders")
+        side.create_topic("orders")
+        self.refused("max.topics", "topic", "undelete", "orders")
+        side.muir("topic", "protect", "*", "--tenant", "acme")
+        self.refused("no protection", "topic", "unprotect", "*")
+        self.refused("The operator protects", "topic", "delete", "orders", "--yes")
+        self.assertIn("protected", side.try_muir("tenant", "delete", "acme", "--yes").stderr)
+
+    def test_a_loop_levels_off_and_spares_its_neighbour(self) -> None:
+        for settings, limit in ({"muir.log.remains.max.bytes": "4000000"}, "max.topics=9"), ({}, "max.stored.bytes=2000000"):
+            side = self.start(settings=settings, tenant=(limit,))
+            for verb in ("create",), ("delete", "--yes"):
+                side.muir("topic", *verb, "neighbour")
+            for number in range(60):
+                side.create_topic(f"loop-{number}")
+                logs.try_produce(side, f"loop-{number}", logs.batch_at(0, [bytes(100_000)]))
+                self.delete(f"loop-{number}")
+            eventually("the oldest go", lambda: self.problems()["loop-0"])
+            self.assertEqual(self.problems()["loop-59"], "")
+            side.muir("topic", "undelete", "neighbour")
+
+    def test_a_tenant_returns_within_its_grace_and_leaves_nothing_afterwards(self) -> None:
+        side = self.start(tenant=("max.topics=9",))
+        for name in "orders", "kept":
+            side.create_topic(name)
+        side.produce("orders", [b"a"])
+        self.delete("kept")
+        side.muir("tenant", "delete", "acme", "--grace", "1h", "--yes")
+        self.assertRegex(side.muir("tenant", "describe", "acme"), "(?s)delete.at.ms=.*state=suspended")
+        side.muir("tenant", "resume", "acme")
+        self.assertNotIn("delete.at.ms", side.muir("tenant", "describe", "acme"))
+        self.assertEqual(self.values("orders"), ["0=a"])
+        side.muir("tenant", "delete", "acme", "--grace", "1s", "--yes")
+        m.becomes(lambda: side.muir("tenant", "list"), "")
+        self.assertEqual(self.kept(), [])
+        self.assertNotIn("acme", side.muir("topic", "deleted"))
+
+
+if __name__ == "__main__":
+    unittest.main()

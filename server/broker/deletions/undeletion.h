@@ -1,0 +1,30 @@
+#pragma once
+
+#include "server/broker/links/links.h"
+#include "server/metadata/deletions.h"
+#include "server/metadata/links/deletion_calls.h"
+
+namespace muir::server {
+
+// These run on the first shard.
+
+// Returns when this broker has applied the change.
+Task<LinkResult<DeletionOutcome>> commit_deletion_change(Links& calls, DeletionChange change);
+
+// What the running brokers have kept of one deletion.
+struct ReturnPlan {
+  TopicReturn wanted;  // Without its name.
+  std::int64_t offset_count = 0;
+  std::string problem;  // Names the partitions that may lack records.
+};
+
+// Pure.  `responding` are the brokers that have reported their logs.
+ReturnPlan plan_return(const DeletionNote& note, std::vector<KeptLog> logs, const std::set<NodeId>& responding);
+
+// Returns a plan for each note, after the running brokers have caught up with this one.  See KeptLogsQuery.
+Task<std::vector<ReturnPlan>> survey_deletions(Links& calls, const std::vector<DeletionNote>& notes, bool prepares);
+
+// Connects the parts of a broker that take part in deletions.
+void connect_deletions(const Services& services, BrokerServices& broker);
+
+}  // namespace muir::server

@@ -1,0 +1,11 @@
+#pragma once
+
+#include "server/client/links/link_client.h"
+#include "server/metadata/links/deletion_calls.h"
+
+namespace muir::server::operations {
+
+// Makes one of the calls `deleted`, `undelete`, `purge`, `protected`, `protect` and `unprotect`.  Blocks.
+JsonResult ask_about_deletions(ClusterConnection& cluster, std::string_view verb, const DeletionQuery& query);
+
+}  // namespace muir::server::operations

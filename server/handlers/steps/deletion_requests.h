@@ -1,0 +1,14 @@
+#pragma once
+
+#include "server/metadata/links/link_call.h"
+#include "server/request/request_context.h"
+
+namespace muir::server {
+
+// Serves a client's call of the kind `undo`, and checks its permissions on topics.
+Task<LinkReply> serve_deletion_call(RequestContext& ctx, LinkCall wanted);
+
+// Returns when the replicas keep the records that these topics lose, or false if that has failed for now.
+Task<bool> prepare_to_delete_records(RequestContext& ctx, std::set<Uuid> topics);
+
+}  // namespace muir::server

@@ -1,0 +1,81 @@
+#pragma once
+
+#include "server/metadata/links/link_call.h"
+#include "server/metadata/links/link_json.h"
+
+namespace muir::server {
+
+// The calls about deletions have the form of those about links (docs/internals/formats/private-calls.md).
+inline constexpr std::string_view kDeletionChangeVerb = "undo.change", kKeptLogsVerb = "undo.survey";
+inline constexpr std::int16_t kLinksLevelOfUndo = 2;  // Nodes with this level of muir.links serve them.
+
+template <class Body>
+LinkCall deletion_call(std::string_view verb, const Body& body) {
+  return {"topics", std::string(verb), to_link_json(body)};
+}
+
+// What a client asks for.  It selects the deletions that match all given fields.
+struct DeletionQuery {
+  std::string topic;  // For protections it is a pattern.
+  std::string id;
+  std::int64_t since_ms = -1;
+  std::string tenant;  // The operator then uses the names of this tenant.
+  std::string new_name;
+  bool accepts_loss = false;
+};
+BOOST_DESCRIBE_STRUCT(DeletionQuery, (), (topic, id, since_ms, tenant, new_name, accepts_loss))
+
+struct KeptLogsQuery {
+  std::vector<Uuid> ids;
+  bool prepares = false;  // The broker completes the logs, and removes none of them for a minute.
+};
+BOOST_DESCRIBE_STRUCT(KeptLogsQuery, (), (ids, prepares))
+
+// One replica that a broker has kept.
+struct KeptLog {
+  Uuid id;
+  std::int32_t partition = 0;
+  std::int32_t broker = -1;
+  std::int64_t broker_epoch = -1;
+  Uuid directory;
+  std::int64_t start = 0;
+  std::int64_t end = 0;
+  std::int32_t leader_epoch = -1;
+  bool is_whole = false;                          // No crash and no lack of space can have taken records.
+  std::optional<std::set<std::int64_t>> aborted;  // See DeletionNote::Cut.  Not set if it is unknown.
+};
+BOOST_DESCRIBE_STRUCT(KeptLog, (),
+                      (id, partition, broker, broker_epoch, directory, start, end, leader_epoch, is_whole, aborted))
+
+struct TopicReturn {
+  Uuid id;
+  std::string name;
+  std::vector<std::vector<KeptLog>> in_sync;  // By partition; the first leads.  Without any, it returns empty.
+};
+BOOST_DESCRIBE_STRUCT(TopicReturn, (), (id, name, in_sync))
+
+// A broker sends this to the controller, which makes all of it or nothing.
+struct DeletionChange {
+  std::string user;
+  std::vector<Uuid> losing_records;  // These topics get a note.
+  std::vector<Uuid> purged;
+  std::vector<TopicReturn> returns;
+  std::int64_t prepared_ms = 0;  // The controller's time before the logs of `returns` were prepared.
+  std::vector<Uuid> ended;       // These notes get the outcome of the producer's transaction.
+  std::int64_t producer_id = -1;
+  bool is_commit = false;
+  std::map<std::string, bool> protections;  // False removes a pattern.
+  bool is_of_tenant = false;
+};
+BOOST_DESCRIBE_STRUCT(DeletionChange, (),
+                      (user, losing_records, purged, returns, prepared_ms, ended, producer_id, is_commit, protections,
+                       is_of_tenant))
+
+struct DeletionOutcome {
+  std::int64_t metadata_end = 0;
+  std::int64_t now_ms = 0;
+  std::int64_t retention_ms = 0;
+};
+BOOST_DESCRIBE_STRUCT(DeletionOutcome, (), (metadata_end, now_ms, retention_ms))
+
+}  // namespace muir::server
