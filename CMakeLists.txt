@@ -153,7 +153,8 @@ muir_library(server/net DEPENDS wire/base wire/codec wire/schema storage/disk au
              server/tenancy/audit server/tenancy/quota server/replica/fetching server/request server/request/login)
 
 # Floor 8
-muir_library(server/broker/cluster DEPENDS wire/base wire/codec wire/schema server/runtime/metrics server/runtime
+muir_library(server/broker/cluster DEPENDS server/metadata/links
+             wire/base wire/codec wire/schema server/runtime/metrics server/runtime
              server/config server/metadata server/errors server/kraft/quorum server/kraft/channel
              server/replica/partitions server/request)
 muir_library(server/broker/client DEPENDS wire/base wire/schema wire/record storage/log storage/replication
@@ -177,7 +178,8 @@ muir_library(server/broker/tiering DEPENDS wire/base wire/record storage/encrypt
              server/replica/partitions server/broker/client storage/stores server/metadata/tiering server/coordinator/group
              server/coordinator/host server/transport server/transport/tokens wire/schema)
 muir_library(server/broker/links/context DEPENDS wire/base server/runtime server/config server/metadata server/metadata/links)
-muir_library(server/broker/links/source DEPENDS wire/base wire/codec wire/schema server/config server/metadata
+muir_library(server/broker/links/source DEPENDS server/runtime
+             wire/base wire/codec wire/schema server/config server/metadata
              server/metadata/links server/transport server/transport/tokens server/tenancy/tenant server/broker/tenants
              server/broker/links/context server/broker/client PRIVATE_LINK RE2)
 muir_library(server/broker/links/mirror DEPENDS wire/base wire/codec wire/schema auth/acl server/runtime
@@ -186,12 +188,14 @@ muir_library(server/broker/links/mirror DEPENDS wire/base wire/codec wire/schema
 muir_library(server/broker/links/copying DEPENDS wire/base wire/schema wire/record storage/log server/runtime
              server/metadata server/metadata/links server/tenancy/tenant server/replica/partitions server/request
              server/coordinator/host server/broker/services server/broker/links/context server/broker/links/source)
-muir_library(server/broker/links/state DEPENDS wire/base wire/codec wire/schema wire/record storage/log server/runtime
+muir_library(server/broker/links/state DEPENDS server/coordinator/host
+             wire/base wire/codec wire/schema wire/record storage/log server/runtime
              server/metadata server/metadata/links server/tenancy/tenant server/replica/partitions
              server/coordinator/machine server/coordinator/group server/coordinator/consumer_group
              server/coordinator/share_state server/coordinator/transaction server/broker/services
              server/broker/links/context server/broker/links/source server/broker/client)
-muir_library(server/broker/links/driver DEPENDS auth/acl auth/sasl wire/record storage/log server/request server/tenancy/tenant server/broker/tenants
+muir_library(server/broker/links/driver DEPENDS server/config
+             auth/acl auth/sasl wire/record storage/log server/request server/tenancy/tenant server/broker/tenants
              wire/base server/runtime server/metadata server/metadata/links
              server/kraft/channel server/coordinator/host server/broker/links/context server/broker/links/source
              server/broker/links/mirror server/broker/links/state server/broker/links/import)
@@ -204,7 +208,7 @@ muir_library(server/broker/links DEPENDS server/replica/partitions
              server/runtime server/metadata server/metadata/links server/transport
              server/kraft/channel server/request server/broker/services server/broker/tenants server/broker/links/context
              server/broker/links/copying server/broker/links/import server/broker/links/driver)
-muir_library(server/broker/deletions DEPENDS server/metadata server/metadata/links server/kraft/channel server/request
+muir_library(server/broker/deletions DEPENDS server/metadata server/metadata/links server/kraft/channel
              server/tenancy/tenant server/replica/partitions server/coordinator/host server/broker/services server/broker/links)
 muir_library(server/proxy/access DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime
              server/config server/metadata server/errors server/tenancy/tenant server/kraft/quorum server/request
@@ -262,7 +266,8 @@ muir_library(server/handlers/tenant DEPENDS wire/base wire/codec wire/schema ser
 muir_library(server/process/plugins DEPENDS server/config server/client/plugins server/tenancy/quota
              server/kraft/channel server/admin/metrics server/admin/cruise_control)
 muir_version_source(version_source)
-muir_library(server/process DEPENDS server/broker/deletions
+muir_library(server/process DEPENDS server/metadata/links
+             server/broker/deletions
              wire/base wire/codec wire/schema storage/disk storage/log auth/acl auth/sasl
              server/runtime server/runtime/http server/config server/config/container server/metadata server/transport
              server/client/connection server/client/admin server/client/balancer server/client/schemas

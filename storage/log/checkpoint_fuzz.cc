@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "storage/log/clean_shutdown_file.h"
+#include "storage/log/kept_logs.h"
 #include "storage/log/leader_epochs.h"
 #include "storage/log/meta_properties.h"
 #include "storage/log/offset_checkpoint.h"
@@ -28,6 +29,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   if (const auto properties = parse_meta_properties(text)) (void)format_meta_properties(*properties);
   (void)SegmentInventory::parse(text);
+  (void)parse_kept_mark(text);
   (void)parse_clean_shutdown(text);
   (void)decode_producer_snapshot(bytes);
   (void)ResumePoint::parse(bytes);

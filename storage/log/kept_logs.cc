@@ -56,14 +56,18 @@ bool is_kept_log(const FoundPartition& found, const Uuid& id) {
   return found.path.ends_with(kept_ending(found.name.partition, id));
 }
 
+std::optional<KeptMark> parse_kept_mark(std::string_view line) {
+  std::istringstream text{std::string(line)};
+  KeptMark mark;
+  text >> mark.start.value >> mark.high_watermark.value >> mark.end.value >> mark.leader_epoch.value >> mark.is_whole;
+  if (!text || mark.start < Offset{0} || mark.end < mark.start) return std::nullopt;
+  return mark;
+}
+
 Task<std::optional<KeptMark>> read_kept_mark(Disk& disk, std::string directory) {
   const auto bytes = co_await read_file(disk, kept_file(directory, kRemainsFile), kKeptFileBytesMax);
   if (!bytes || !*bytes) co_return std::nullopt;
-  std::istringstream text{std::string(as_text(**bytes))};
-  KeptMark mark;
-  text >> mark.start.value >> mark.high_watermark.value >> mark.end.value >> mark.leader_epoch.value >> mark.is_whole;
-  if (!text || mark.start < Offset{0} || mark.end < mark.start) co_return std::nullopt;
-  co_return mark;
+  co_return parse_kept_mark(as_text(**bytes));
 }
 
 Task<Result<void>> write_kept_mark(Disk& disk, std::string directory, KeptMark mark) {

@@ -20,6 +20,7 @@ std::string kept_log_path(const std::string& log_dir, std::string_view topic, Pa
 // Returns whether a stray directory with this topic id is a kept log.
 bool is_kept_log(const FoundPartition& found, const Uuid& id);
 
+std::optional<KeptMark> parse_kept_mark(std::string_view line);
 // Returns nothing if the mark is missing or damaged.
 Task<std::optional<KeptMark>> read_kept_mark(Disk& disk, std::string directory);
 Task<Result<void>> write_kept_mark(Disk& disk, std::string directory, KeptMark mark);

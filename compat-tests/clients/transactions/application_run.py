@@ -8,8 +8,8 @@ import subprocess
 import time
 from collections.abc import Callable, Iterator
 
-from clients.transactions.applications import Application
 from clients.transactions.numbered_records import Input, Record, count_in_order, last_offsets, read
+from harness.applications import Application
 from harness.broker_process import die_with_parent
 from harness.polling import eventually
 

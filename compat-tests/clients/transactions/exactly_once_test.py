@@ -17,7 +17,7 @@ import tempfile
 import time
 
 from clients.transactions.application_run import Run
-from clients.transactions.applications import APPLICATIONS
+from harness.applications import APPLICATIONS
 from harness.broker_process import Broker, default_kind
 from harness.kafka_messages import create_topic
 from harness.raw_connection import RawConnection

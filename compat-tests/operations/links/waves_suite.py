@@ -19,7 +19,7 @@ import threading
 import time
 import unittest.mock
 
-from clients.transactions.applications import Connect
+from harness.applications import Connect
 from harness.broker_process import die_with_parent
 from harness.cluster.link_side import SECONDS_MAX
 from harness.links import Linked

@@ -8,7 +8,6 @@ from typing import Any
 
 from confluent_kafka import Consumer, KafkaException, Message, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
-
 from harness.history.check_history import complaints
 from harness.polling import eventually
 from operations.undelete.keeping import Keeping

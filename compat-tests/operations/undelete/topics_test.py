@@ -5,13 +5,13 @@ import shutil
 import time
 import unittest
 
+from harness import share_member
 from harness.kafka_messages import EARLIEST
 from harness.polling import eventually
 from operations.links import copied_logs as logs
 from operations.links import mirrored as m
-from operations.links.import_test import GROUP_SETTINGS, fill, share_member
-from operations.links.scripted_clients import Producer, await_log, await_offset, commit, committed, join_each_type
-from operations.undelete.keeping import Keeping
+from operations.links.scripted_clients import GROUP_SETTINGS, Producer, await_log, await_offset, commit, committed, join_each_type
+from operations.undelete.keeping import KEEPING, Keeping
 
 
 class Topics(Keeping):
@@ -27,8 +27,9 @@ class Topics(Keeping):
         self.fill()
         self.refused("muir topic unprotect 'o*er*'", "topic", "delete", "orders", "--yes")
         self.assertEqual(logs.delete_records(side, "orders", 1), "POLICY_VIOLATION")
-        self.refused("lowers the retention", "config", "set", "--topic", "orders", "retention.bytes=1")
-        self.refused("lowers the retention", "config", "set", "--broker-defaults", "log.retention.ms=1")
+        self.refused("would remove records", "config", "set", "--topic", "orders", "retention.bytes=1")
+        self.refused("would remove records", "config", "set", "--broker-defaults", "log.retention.ms=1")
+        self.refused("would remove records", "config", "set", "--topic", "orders", "cleanup.policy=compact")
         m.set_settings(side, m.TOPIC, "orders", {"retention.ms": "-1"})
         self.refused("exactly this pattern", "topic", "unprotect", "orders")
         self.topic("unprotect", "o*er*")
@@ -72,7 +73,8 @@ class Topics(Keeping):
 
     def test_a_share_group_continues(self) -> None:
         side = self.start(settings=GROUP_SETTINGS)
-        fill(side, "other")
+        side.create_topic("input")
+        side.produce("input", [b"value"] * 10)
         share_member.configure_group([side.bootstrap], "share", {"share.auto.offset.reset": "earliest"})
         topic_id = min(join_each_type(side, "input")[0].owned)[0]
         reader = share_member.Member(side.bootstrap, "share", topic_id, "one")
@@ -90,7 +92,7 @@ class Topics(Keeping):
         for name in "orders", "wide":
             self.delete(name)
         shutil.rmtree(*self.kept("wide-1.*"))
-        self.refused("wide: incomplete partitions: 1 ", "topic", "undelete", "--since", "1h")
+        self.refused("wide: records may be missing in partition 1 ", "topic", "undelete", "--since", "1h")
         self.assertEqual(side.topics(), {})
         self.topic("undelete", "--since", "1h", "--accept-loss")
         self.assertEqual((side.topics(), self.values("wide")), ({"orders": 1, "wide": 2}, ["0=left"]))
@@ -106,6 +108,31 @@ class Topics(Keeping):
         side.cluster.wait_until_whole("orders-undeleted", 1)
         self.assertEqual(self.values("orders-undeleted"), ["0=a", "1=b", "2=c"])
         m.becomes(self.kept, [])
+        side.produce("orders", [b"d"])  # The retention is still wrong.
+        m.becomes(lambda: side.end("orders", 0, EARLIEST), 4)
+        self.topic("undelete", "orders")
+        m.becomes(lambda: self.values("orders-undeleted-2"), ["3=d"])
+
+    def test_records_do_not_expire_because_their_topic_was_away(self) -> None:
+        side = self.start(settings={"log.initial.task.delay.ms": "3600000", "log.retention.check.interval.ms": "3600000"})
+        for name in "orders", "witness":
+            self.fill(name, {"retention.ms": "1"})
+        self.delete("orders")
+        self.topic("undelete", "orders")
+        with logs.stopped(side.nodes[0]) as node:
+            node.settings |= KEEPING
+        m.becomes(lambda: side.end("witness", 0, EARLIEST), 3)
+        self.assertEqual(self.values("orders"), ["0=a", "1=b", "2=c"])
+
+    def test_a_loss_can_be_accepted_while_the_only_replica_is_down(self) -> None:
+        side = self.start(3)
+        side.muir("topic", "create", "single", "-p", "3", "-r", "1")
+        self.assertEqual([side.produce("single", [b"a"], partition) for partition in range(3)], [0] * 3)
+        self.delete("single")
+        with logs.stopped(side.nodes[2]):
+            self.refused("does not respond", "topic", "undelete", "single")
+            self.topic("undelete", "single", "--accept-loss")
+            self.assertEqual(self.values("single"), ["0=a"] * 2)
 
     def test_deleted_records_return_with_their_outcomes_and_without_purged_ones(self) -> None:
         side = self.start()
@@ -118,6 +145,7 @@ class Topics(Keeping):
         self.assertFalse(good.end() | bad.end(commits=False))
         m.becomes(lambda: side.stable_end("orders"), 7)
         logs.delete_records(side, "orders", 5)
+        self.assertEqual(self.problems(), {"orders": ""})
         self.topic("undelete", "orders", "--as", "saved")
         self.assertEqual(([one[0] for one in self.values("saved")], side.stable_end("saved")), (["2", "3"], 7))
 

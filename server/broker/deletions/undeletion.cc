@@ -101,7 +101,7 @@ ReturnPlan plan_return(const DeletionNote& note, std::vector<KeptLog> logs, cons
   }
   if (incomplete.empty()) return plan;
   plan.problem = fmt::format(
-      "incomplete partitions: {}{} ({})",
+      "records may be missing in partition {}{} ({})",
       fmt::join(std::span(incomplete).first(std::min(incomplete.size(), kNamedMax)), ", "),
       incomplete.size() > kNamedMax ? ", ..." : "",
       lacks_broker ? "one of their brokers does not respond" : "the brokers no longer have all their files");

@@ -125,7 +125,8 @@ ConfigResult<ConfigMap> changed_settings(const TenantChange& change, ConfigMap s
     }
     std::erase_if(settings, is_left_out);
   }
-  if (change.settings.contains("state")) settings.erase("delete.at.ms");
+  if (const auto state = change.settings.find("state"); state != change.settings.end() && state->second != "suspended")
+    settings.erase("delete.at.ms");
   for (const auto& [key, value] : change.settings) {
     if (key == "secret") return invalid_config("The secret of a broker's tenant is generated, and cannot be changed");
     if (value == kHiddenSetting && TenantSecurity::is_secret(key) && settings.contains(key)) continue;
@@ -210,6 +211,9 @@ ConfigResult<TenantRecords> decide_tenant_change(const TenantChange& change, con
       (entry == nullptr || !entry->tenant || entry->tenant->settings().delete_at_ms != change.if_delete_at_ms))
     return TenantRecords();
   if (entry != nullptr && entry->tenant && (is_deleted || settings->delete_at_ms)) {
+    if (!is_deleted && !change.settings.contains("state") &&
+        settings->delete_at_ms < entry->tenant->settings().delete_at_ms.value_or(INT64_MAX))
+      return invalid_config("delete.at.ms can only be raised. It has milliseconds. See `muir tenant delete --grace`");
     if (auto allowed = check_deletion(*settings, entry->tenant->prefix(), cluster); !allowed) return allowed.error();
   }
   if (entry != nullptr && entry->tenant && entry->tenant->settings().is_encrypted != settings->is_encrypted)

@@ -234,10 +234,12 @@ Task<void> TenantUpkeep::end_periods_of_grace() {
   }
   for (const TenantChange& change : due) {
     const auto changed = co_await store_.change(change);
-    static thread_local LogRateLimiter limiter;
-    if (changed && !*changed && limiter.admits(services_.clock.now()))
-      log_warn("Cannot delete a tenant after its period of grace", field("tenant", change.name),
-               field("why", changed->error().message));
+    if (!changed || *changed) continue;
+    log_warn("Cancelling the deletion of a tenant, which stays suspended", field("tenant", change.name),
+             field("why", changed->error().message));
+    TenantChange cancellation{.name = change.name, .if_delete_at_ms = change.if_delete_at_ms};
+    cancellation.settings["delete.at.ms"] = std::nullopt;
+    static_cast<void>(co_await store_.change(cancellation));
   }
 }
 

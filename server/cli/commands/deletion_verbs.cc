@@ -72,8 +72,10 @@ JsonResult run_deletion_verb(operations::ClusterConnection& cluster, const std::
   if (verb != "purge" || options.is_confirmed) return ask_about_deletions(cluster, verb, options.query);
   JsonResult listed = ask_about_deletions(cluster, "deleted", options.query);
   if (!listed) return listed;
-  return operations::invalid_argument(fmt::format("Deletions that this would make final: {}. Add --yes to do it.",
-                                                  listed->at("deletions").as_array().size()));
+  std::string names;
+  for (const json::value& row : listed->at("deletions").as_array()) names += " " + cell_text(row.at("name"));
+  if (names.empty()) return operations::invalid_argument("No such deletion is kept. See `muir topic deleted`.");
+  return operations::invalid_argument(fmt::format("This would remove what is kept of:{}. Add --yes to do it.", names));
 }
 
 }  // namespace

@@ -297,8 +297,9 @@ ClientResult<> TenantCommand::Options::remove() const {
                name);
   }
   if (!is_confirmed) {
-    return wrong_tenant_option(fmt::format("This would remove {} topics with {} bytes for good. Add --yes to do it",
-                                           (*last)["usage.topics"], (*last)["usage.stored.bytes"]));
+    return wrong_tenant_option(fmt::format("This would remove {} topics with {} bytes for good{}. Add --yes to do it",
+                                           (*last)["usage.topics"], (*last)["usage.stored.bytes"],
+                                           grace ? " after " + *grace : ""));
   }
   if (grace_ms) {
     const std::int64_t now_ms = std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds{1};

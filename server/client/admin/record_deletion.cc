@@ -41,8 +41,10 @@ OperationResult<> send_deletion(ClusterConnection& cluster, const std::string& a
   for (const auto& topic : response->topics) {
     for (const auto& one : topic.partitions) {
       if (one.error_code == wire::ErrorCode::POLICY_VIOLATION)
-        return refused(one.error_code, "",
-                       "Records can be deleted only if cleanup.policy includes delete, and not from a system topic.");
+        return refused(
+            one.error_code, "",
+            "Records can be deleted only if cleanup.policy includes delete, and not from a system topic. `muir topic "
+            "protected` shows whether a protection forbids it, and `muir topic unprotect` removes one.");
       if (one.error_code != wire::ErrorCode::NONE)
         return refused(one.error_code, fmt::format("deleting records of {}-{}", topic.name, one.partition_index));
     }

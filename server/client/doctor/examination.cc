@@ -88,7 +88,13 @@ class Examination {
     add_tenants(cluster);
     add_links(cluster);
     auto clock_errors = read_clock_errors(cluster, state_);
-    for (const auto& [id, address] : state_.layout.brokers) add_broker(cluster, id, clock_errors[id]);
+    for (const auto& [id, address] : state_.layout.brokers) {
+      const bool is_muir = clock_errors.contains(id);
+      add_broker(cluster, id, clock_errors[id]);
+      // A broker describes its own keys only if they are set.
+      auto& values = subjects_.back().settings.values;
+      if (is_muir && !values.empty()) values.emplace("muir.undelete.retention.ms", "0");
+    }
     for (const auto& [name, topic] : state_.layout.topics)
       if (auto added = add_topic(cluster, name, topic); !added) return added;
     add_tiers(cluster);

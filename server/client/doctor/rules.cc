@@ -213,7 +213,7 @@ constexpr Rule kBrokerRules[] = {
      "A group that is stopped for longer loses its offsets, and then skips or repeats records.",
      "Keep offsets at least as long as records; the default is 7 days."},
     {"no-undelete", advice,
-     [](Of s, In c) { return c.broker_count > 1 ? equals(s, "muir.undelete.retention.ms", "0") : Evidence(); },
+     [](Of s, In c) { return c.broker_count > 1 ? below(s, "muir.undelete.retention.ms", 600'000) : Evidence(); },
      "A topic that is deleted by mistake cannot be brought back.",
      "Set muir.undelete.retention.ms=86400000 on all brokers and controllers."},
     {"automatic-topics", advice,

@@ -125,10 +125,20 @@ void DeletedTopics::save(const CommittedOffsets& offsets, std::string_view group
   effects.records.push_back(offset_commit_record(group, place, partition, to_commit_value(offset)));
 }
 
-const CommittedOffset* DeletedTopics::find_kept(const CommittedOffsets& offsets, std::string_view group,
-                                                const IsStale& topic, std::int32_t partition) const {
-  if (!place_of || topic.current_id.value_or(kZeroUuid).is_zero()) return nullptr;
-  return offsets.stable().find(group, kept_name(*topic.current_id), partition);
+DeletedTopics::Kept DeletedTopics::find_kept(const CommittedOffsets& offsets, std::string_view group,
+                                             const IsStale& topic, std::int32_t partition) const {
+  const std::string former = former_name_of && topic.current_id ? former_name_of(*topic.current_id) : "";
+  if (former.empty()) return {};
+  Kept kept{offsets.stable().find(group, kept_name(*topic.current_id), partition)};
+  for (const OffsetTable* const table : offsets.tables()) {
+    const CommittedOffset* const found = table->find(group, former, partition);
+    if (found == nullptr || !test_of(former)(*found)) continue;
+    CommittedOffset identified = *found;
+    if (place_of(former, identified).empty() || identified.topic_id != *topic.current_id) continue;
+    if (table == &offsets.stable()) kept.offset = found;
+    kept.is_pending |= table != &offsets.stable();
+  }
+  return kept;
 }
 
 void DeletedTopics::remove_stale(const CommittedOffsets& offsets, Instant now, Effects& effects) {

@@ -36,12 +36,18 @@ class DeletedTopics {
   // Returns the name under which a stale offset belongs, or an empty one if its topic is gone for good.  Adds the topic
   // id if the offset has none.  May be empty.
   std::function<std::string(std::string_view topic, CommittedOffset& offset)> place_of;
+  // Returns the name under which a topic was deleted, or an empty one.  It is set together with `place_of`.
+  std::function<std::string(const Uuid& topic_id)> former_name_of;
   // Copies the stored offset to its place if it is stale, before it is overwritten or removed.
   void save(const CommittedOffsets& offsets, std::string_view group, std::string_view topic, std::int32_t partition,
             Effects& effects) const;
-  // Returns an offset of a topic that has returned, if it is not back in its place yet.
-  const CommittedOffset* find_kept(const CommittedOffsets& offsets, std::string_view group, const IsStale& topic,
-                                   std::int32_t partition) const;
+  // Returns the offset of a topic that has returned, if it is not back in its place yet.
+  struct Kept {
+    const CommittedOffset* offset = nullptr;
+    bool is_pending = false;
+  };
+  Kept find_kept(const CommittedOffsets& offsets, std::string_view group, const IsStale& topic,
+                 std::int32_t partition) const;
 
   // Notes that the topic with this name was deleted.  Called before any commit for another topic of that name.
   void add(std::string_view name, Instant now);

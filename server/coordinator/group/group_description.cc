@@ -36,9 +36,17 @@ FetchedOffsets::Partition GroupMachine::fetch_offset(const OffsetFetchCommand& c
     return {partition, wire::ErrorCode::UNSTABLE_OFFSET_COMMIT, std::nullopt};
   }
   const CommittedOffset* found = offsets_.stable().find(command.group_id, topic.name, partition);
-  if (!found || is_stale(*found)) found = deleted_topics_.find_kept(offsets_, command.group_id, is_stale, partition);
-  const bool has_other_id = found && !found->topic_id.is_zero() && !topic.id.is_zero() && found->topic_id != topic.id;
-  if (!found || has_other_id || is_stale(*found)) return {partition, wire::ErrorCode::NONE, std::nullopt};
+  if (!found || is_stale(*found)) {
+    const DeletedTopics::Kept kept = deleted_topics_.find_kept(offsets_, command.group_id, is_stale, partition);
+    if (command.require_stable && kept.is_pending)
+      return {partition, wire::ErrorCode::UNSTABLE_OFFSET_COMMIT, std::nullopt};
+    if (kept.offset == nullptr) return {partition, wire::ErrorCode::NONE, std::nullopt};
+    FetchedOffsets::Partition returned{partition, wire::ErrorCode::NONE, *kept.offset};
+    returned.committed->topic_id = *is_stale.current_id;
+    return returned;
+  }
+  const bool has_other_id = !found->topic_id.is_zero() && !topic.id.is_zero() && found->topic_id != topic.id;
+  if (has_other_id) return {partition, wire::ErrorCode::NONE, std::nullopt};
   return {partition, wire::ErrorCode::NONE, *found};
 }
 

@@ -142,6 +142,10 @@ Task<void> GroupCoordinator::apply(MetadataImagePtr image, const MetadataChanges
 std::unique_ptr<GroupMachine> GroupCoordinator::make_machine() const {
   auto machine = make_group_machine(settings_, cluster_);
   machine->deleted_topics().follow([this](std::string_view name) { return topic_id_of(name); });
+  machine->deleted_topics().former_name_of = [this](const Uuid& id) {
+    const MetadataImagePtr image = newest_image();
+    return has_deletion(*image, id) ? image->configs.of(deletion_index_resource(id)).begin()->second : "";
+  };
   machine->deleted_topics().place_of = [this](std::string_view name, CommittedOffset& offset) {
     return place_of_offset(*newest_image(), name, offset);
   };

@@ -55,7 +55,7 @@ class DeletionRequest {
     if (ctx_.session().tenant != nullptr) {
       if (!query_.tenant.empty()) co_return LinkError{"Only the operator can name a tenant.", true};
       prefix_ = ctx_.session().tenant->prefix();
-    } else if (!query_.tenant.empty()) {
+    } else if (!query_.tenant.empty() && (query_.tenant != "*" || query_.since_ms < 0)) {
       const auto tenant = tenants() == nullptr ? nullptr : tenants()->find(query_.tenant);
       if (!tenant) co_return LinkError{fmt::format("The tenant {} does not exist.", query_.tenant), true};
       prefix_ = tenant->prefix();
@@ -68,6 +68,7 @@ class DeletionRequest {
     if (verb == "deleted") co_return co_await list(current->retention_ms);
     if (query_.topic.empty() && query_.id.empty() && query_.since_ms < 0)
       co_return LinkError{"Name a topic, an id or a time.", true};
+    if (notes_.empty() && !warning_.empty()) co_return LinkError{"No such deletion is kept. " + warning_, true};
     if (notes_.empty())
       co_return LinkError{current->retention_ms > 0
                               ? "No such deletion is kept. See `muir topic deleted`."
@@ -110,11 +111,16 @@ class DeletionRequest {
         query_.topic.empty() ? deletions_with_prefix(*image_, prefix_) : deletions_of(*image_, prefix_ + query_.topic);
     for (const DeletionEntry& entry : entries) {
       if (ctx_.budget.is_spent(8)) co_await ctx_.budget.next();
-      if (entry.time_ms < query_.since_ms || (!query_.id.empty() && query_.id != entry.id.to_string())) continue;
+      const std::int64_t last_ms = entry.time_ms + (entry.is_of_records ? (entry.until_ms - entry.time_ms) / 4 : 0);
+      if (last_ms < query_.since_ms || (!query_.id.empty() && query_.id != entry.id.to_string())) continue;
       auto note = find_deletion(*image_, entry.id);
       if (!note || note->has_returned || image_->topics.find(entry.id) != nullptr) continue;
       const bool is_visible = co_await may(Operation::DESCRIBE, note->topic);
-      if (is_visible) notes_.push_back(std::move(*note));
+      const bool is_left_out = prefix_.empty() && query_.tenant.empty() && query_.topic.empty() && query_.id.empty() &&
+                               query_.since_ms >= 0 && tenants() != nullptr && tenants()->owner_of(note->topic);
+      if (is_visible && is_left_out)
+        warning_ = "The topics of tenants are left out. Add --tenant NAME, or --tenant '*' for all.";
+      if (is_visible && !is_left_out) notes_.push_back(std::move(*note));
     }
   }
 
@@ -139,13 +145,25 @@ class DeletionRequest {
     if (!notes_.empty()) co_await survey(false);
     json::array rows;
     for (std::size_t i = 0; i < notes_.size(); ++i) rows.push_back(row_of(notes_[i], plans_[i]));
-    json::object result;
-    result["retention_ms"] = retention_ms;
-    result["deletions"] = std::move(rows);
-    co_return json::value(std::move(result));
+    json::value result = result_with("deletions", std::move(rows));
+    result.as_object()["retention_ms"] = retention_ms;
+    co_return result;
   }
 
-  static json::value result_with(const char* key, json::value value) { return json::object{{key, std::move(value)}}; }
+  json::value result_with(const char* key, json::value value) const {
+    json::array warnings;
+    if (!warning_.empty()) warnings.emplace_back(warning_);
+    if (!older_broker().empty()) warnings.emplace_back(older_broker());
+    return json::object{{key, std::move(value)}, {"warnings", std::move(warnings)}};
+  }
+
+  // A tenant does not know the ids of brokers.
+  std::string older_broker() const {
+    const auto supported = check_links_level(*image_, kLinksLevelOfUndo);
+    if (supported) return "";
+    return "Brokers without this release of Muir keep nothing, and ignore protections. " +
+           (ctx_.session().tenant == nullptr ? supported.error().message : "");
+  }
 
   Task<LinkReply> list_protections() {
     json::array rows;
@@ -232,8 +250,7 @@ class DeletionRequest {
   }
 
   Task<LinkReply> undelete(std::int64_t began_ms) {
-    if (!check_links_level(*image_, kLinksLevelOfUndo))
-      co_return LinkError{"This needs this release of Muir on all brokers. The others keep nothing.", true};
+    if (!older_broker().empty()) co_return LinkError{older_broker(), true};
     if (notes_.size() > 1 && (query_.since_ms < 0 || !query_.new_name.empty()))
       co_return LinkError{
           fmt::format("{} deletions match. Choose one with --id: see `muir topic deleted`.", notes_.size()), true};
@@ -281,6 +298,7 @@ class DeletionRequest {
   std::vector<ReturnPlan> plans_;
   std::set<std::string> chosen_names_;
   std::string problems_;
+  std::string warning_;
 };
 
 }  // namespace

@@ -52,7 +52,13 @@ LinkResult<PartitionRegistration> returned_partition(const DecideContext& contex
       return LinkError{"A broker has failed meanwhile."};
     partition.isr.push_back(node);
   }
-  if (partition.isr.empty()) return LinkError{"No broker of a partition is running.", true};
+  for (const auto& [node, broker] : cluster.brokers()) {
+    if (!partition.isr.empty() || !broker->is_active()) continue;
+    partition.isr.push_back(node);  // None of its own brokers runs.
+    partition.replicas.push_back(node);
+    partition.directories.push_back(context.default_dir(node));
+  }
+  if (partition.isr.empty()) return LinkError{"No broker is running."};
   partition.leader = partition.isr.front();
   return partition;
 }
@@ -66,6 +72,7 @@ LinkResult<> write_return(const DecideContext& context, const TopicReturn& wante
   if (const auto why = topic_name_problem(wanted.name)) return LinkError{*why, true};
   if (context.state.colliding_names.find(unify_collision_chars(wanted.name)) != nullptr)
     return LinkError{fmt::format("The name {} collides with another topic. Choose one with --as.", wanted.name), true};
+  continue_note(context, *note, records);
   records.add(wire::TopicRecord{.name = wanted.name, .topic_id = wanted.id});
   write_link_configs(image, {ConfigResourceType::TOPIC, wanted.name}, std::exchange(note->settings, {}), records);
   for (const auto& logs : wanted.in_sync)

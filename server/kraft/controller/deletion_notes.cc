@@ -46,17 +46,29 @@ std::uint64_t retention_of(const DecideContext& context, std::string_view key, c
   return limit < 0 ? UINT64_MAX : static_cast<std::uint64_t>(limit);
 }
 
-bool lowers_retention(const DecideContext& context, const TopicImage& topic, const ConfigResource& resource,
-                      const DynamicConfigs& changed) {
-  const DynamicConfigs& own = context.image().configs.of({ConfigResourceType::TOPIC, topic.name.name});
+// Compaction and the end of tiering remove records that are not kept.
+enum class RecordLoss : std::uint8_t { none, by_retention, other };
+
+RecordLoss loss_by(const DecideContext& context, const TopicImage& topic, const ConfigResource& resource,
+                   const DynamicConfigs& changed) {
   const bool is_of_topic = resource.type == ConfigResourceType::TOPIC, is_of_cluster = resource.name.empty();
   const bool is_of_node = !is_of_topic && !is_of_cluster;
+  const DynamicConfigs& own = context.image().configs.of({ConfigResourceType::TOPIC, topic.name.name});
   const DynamicConfigs& node = is_of_node ? context.image().configs.of(resource) : context.node_configs();
-  return std::ranges::any_of(std::array{"retention.ms", "retention.bytes"}, [&](const char* key) {
-    return retention_of(context, key, is_of_topic ? changed : own, is_of_node ? changed : node,
-                        is_of_cluster ? changed : context.cluster_configs()) <
-           retention_of(context, key, own, node, context.cluster_configs());
-  });
+  const DynamicConfigs& cluster = context.cluster_configs();
+  const DynamicConfigs& new_own = is_of_topic ? changed : own;
+  const DynamicConfigs& new_node = is_of_node ? changed : node;
+  const DynamicConfigs& new_cluster = is_of_cluster ? changed : cluster;
+  for (const char* const key : {"retention.ms", "retention.bytes"})
+    if (retention_of(context, key, new_own, new_node, new_cluster) < retention_of(context, key, own, node, cluster))
+      return RecordLoss::by_retention;
+  const auto gains = [&](std::string_view key, std::string_view word) {
+    return to_lower(context.schema.effective_topic_config(key, own, node, cluster)).find(word) == std::string::npos &&
+           to_lower(context.schema.effective_topic_config(key, new_own, new_node, new_cluster)).find(word) !=
+               std::string::npos;
+  };
+  return gains("cleanup.policy", "compact") || gains("remote.storage.enable", "false") ? RecordLoss::other
+                                                                                       : RecordLoss::none;
 }
 
 }  // namespace
@@ -94,6 +106,22 @@ void note_deleted_records(const DecideContext& context, const TopicImage& topic,
                      {{"id", (first_id.is_zero() ? topic.id : first_id).to_string()}}, records);
 }
 
+void continue_note(const DecideContext& context, DeletionNote note, RecordBatch& records) {
+  const TopicImage* const source = context.image().topics.find(note.source_id);
+  if (source == nullptr) return;
+  const DynamicConfigs& own = context.image().configs.of({ConfigResourceType::TOPIC, source->name.name});
+  const auto is_lower = [&](const char* key) {
+    return retention_of(context, key, own, context.node_configs(), context.cluster_configs()) <
+           retention_of(context, key, note.settings, context.node_configs(), context.cluster_configs());
+  };
+  if (!is_lower("retention.ms") && !is_lower("retention.bytes")) return;
+  const DynamicConfigs& origin = context.image().configs.of(origin_resource(note.id));
+  note.id = context.new_uuid();
+  ++note.time_ms;
+  write_note(context.image(), note, records);
+  write_link_configs(context.image(), origin_resource(note.id), origin, records);
+}
+
 void remove_note(const MetadataImage& image, const Uuid& id, RecordBatch& records) {
   const auto note = find_deletion(image, id);
   if (!note) return;
@@ -127,7 +155,8 @@ bool remove_old_notes(const DecideContext& context, RecordBatch& records) {
 ApiError note_lower_retention(const DecideContext& context, const ConfigChange& change, std::set<Uuid>& noted,
                               RecordBatch& records) {
   const auto may_matter = [](const auto& one) {
-    return one.first.find("retention.") != std::string::npos || one.first.ends_with("cleanup.policy");
+    return one.first.find("retention.") != std::string::npos || one.first.ends_with("cleanup.policy") ||
+           one.first == "remote.storage.enable";
   };
   if (std::ranges::none_of(change.values, may_matter)) return {};
   const MetadataImage& image = context.image();
@@ -140,15 +169,16 @@ ApiError note_lower_retention(const DecideContext& context, const ConfigChange& 
     changed.erase(key);
     if (value) changed[key] = *value;
   }
-  std::erase_if(topics, [&](const TopicImage* topic) {
-    return topic == nullptr || !lowers_retention(context, *topic, change.resource, changed);
-  });
+  std::vector<const TopicImage*> shortened;
   for (const TopicImage* const topic : topics) {
+    const RecordLoss loss = topic == nullptr ? RecordLoss::none : loss_by(context, *topic, change.resource, changed);
+    if (loss == RecordLoss::none) continue;
+    if (loss == RecordLoss::by_retention) shortened.push_back(topic);
     if (const auto why = protection_of(image, topic->name.name))
       return {wire::ErrorCode::POLICY_VIOLATION,
-              fmt::format("This lowers the retention of {}. {}", topic->name.name, *why)};
+              fmt::format("This would remove records of {}. {}", topic->name.name, *why)};
   }
-  for (const TopicImage* const topic : topics)
+  for (const TopicImage* const topic : shortened)
     if (noted.insert(topic->id).second) note_deleted_records(context, *topic, context.request.sender().name, records);
   return {};
 }

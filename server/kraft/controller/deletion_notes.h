@@ -13,6 +13,8 @@ void write_note(const MetadataImage& image, const DeletionNote& note, RecordBatc
 void note_deleted_topic(const DecideContext& context, const TopicImage& topic, RecordBatch& records);
 void note_deleted_records(const DecideContext& context, const TopicImage& topic, const std::string& user,
                           RecordBatch& records);
+// Adds a successor for the note of records that return, if their topic still has the lower retention.
+void continue_note(const DecideContext& context, DeletionNote note, RecordBatch& records);
 // Does nothing while a partition that has returned has no leader, because its replicas may still need the note.
 void remove_note(const MetadataImage& image, const Uuid& id, RecordBatch& records);
 

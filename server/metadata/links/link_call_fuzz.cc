@@ -1,11 +1,13 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "server/metadata/links/deletion_calls.h"
 #include "server/metadata/links/link_call.h"
 #include "server/metadata/links/link_change.h"
 #include "server/metadata/links/link_configs.h"
 #include "server/metadata/links/link_json.h"
 #include "server/metadata/links/link_messages.h"
+#include "server/metadata/protections.h"
 
 namespace muir::server {
 namespace {
@@ -28,6 +30,8 @@ void read_as_body(ByteView bytes) {
   read_twice<LinkChange>(call->body);
   read_twice<ProxyPoll>(call->body);
   read_twice<LinkStatus>(call->body);
+  read_twice<DeletionChange>(call->body);
+  if (const auto query = from_link_json<DeletionQuery>(call->body)) matches_wildcards(query->topic, query->new_name);
   if (const auto link = from_link_json<LinkRecord>(call->body))
     CHECK(to_link_json(link_of_configs(link->name, to_configs(*link))) == to_link_json(*link));
   if (const auto configs = from_link_json<ConfigMap>(call->body)) link_of_configs("east", *configs);

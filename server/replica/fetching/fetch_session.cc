@@ -46,7 +46,9 @@ std::vector<FetchSlotId> FetchSession::update(std::span<const FetchPartition> wa
     }
     CachedPartition& cached = partitions_.at(found->second);
     FetchPartition before = std::exchange(cached.wanted, partition);
-    cached.wanted.target = std::move(before.target);  // Once its name is resolved, it stays.
+    // Once its name is resolved, it stays, unless the topic was undeleted under another.
+    if (partition.target.topic.name.empty()) cached.wanted.target = before.target;
+    partition_bytes_ += session_bytes_of(cached.wanted.target) - session_bytes_of(before.target);
     cached.wanted.slot = before.slot;
     cached.wanted.turn = before.turn;
     wake(cached);

@@ -215,6 +215,9 @@ Result<void> LogLoading::load(Dir& dir, const storage::FoundPartition& found) {
   if (!*topic_id && is_unfinished(found))
     return storage::remove_partition_directory(manager_.disk_, found.path).run_inline();
   if (!*topic_id || !plan_.is_assigned_here(key)) return make_stray(dir, found);
+  const bool has_other_name =
+      found.name.state == State::live && plan_.topic_id_of && plan_.topic_id_of(found.name.topic) != key.topic_id;
+  if (has_other_name && plan_.has_deletion && !plan_.has_deletion(key.topic_id)) return make_stray(dir, found);
   return open(dir, found, key);
 }
 

@@ -52,6 +52,8 @@ struct LogLoadPlan {
   std::function<bool(const PartitionKey& key)> is_replicated;
   // Returns zero for an unknown topic.  May be empty.
   std::function<Uuid(const std::string& topic)> topic_id_of;
+  // Whether a log under a former name is opened for keep_loaded().  May be empty.
+  std::function<bool(const Uuid& topic_id)> has_deletion;
   // Adds what depends on the id to the settings of a log.  May be empty.
   std::function<void(const Uuid& topic_id, storage::LogConfig& config)> adjust_config;
 };

@@ -188,12 +188,10 @@ Task<Result<void>> ReplicaManager::load(MetadataImagePtr image) {
   plan.adjust_config = [&](const Uuid& id, storage::LogConfig& config) { add_deletion_settings(*image, id, config); };
   // This broker has missed a deletion, and perhaps the return under another name.
   const auto kept_as = [&](const Uuid& id, const std::string& name) {
-    if (plan.topic_id_of(name) == id) return std::string();
-    const auto note = find_deletion(*image, id);
-    const TopicImage* const topic = image->topics.find(id);
-    const bool is_shortened = topic != nullptr && name.size() > 200 && topic->name.name.starts_with(name);
-    return is_shortened ? "" : note.value_or(DeletionNote{id, name}).topic;
+    const auto note = plan.topic_id_of(name) == id ? std::nullopt : find_deletion(*image, id);
+    return note ? note->topic : "";
   };
+  plan.has_deletion = [&](const Uuid& id) { return has_deletion(*image, id); };
   const auto withheld = co_await withdrawals_.withhold_incomplete(image, config_->node_id);
   if (!withheld) co_return withheld;
   remains_->follow(image, true);
@@ -483,7 +481,8 @@ Task<void> ReplicaManager::reconfigure(const MetadataImage& image, const Metadat
     for (const Uuid& id : changed_copies(*changes))
       if (const TopicImage* topic = image.topics.find(id)) topics.push_back(topic);
     for (const auto& [id, name] : changed_deletions(*changes))
-      if (const TopicImage* topic = image.topics.find(StoredTopicView(name))) topics.push_back(topic);
+      for (const TopicImage* topic : {image.topics.find(StoredTopicView(name)), image.topics.find(id)})
+        if (topic != nullptr) topics.push_back(topic);
     for (const ConfigResource& resource : changes->configs)
       if (resource.type == ConfigResourceType::TOPIC)
         if (const TopicImage* topic = image.topics.find(StoredTopicView(resource.name))) topics.push_back(topic);

@@ -49,11 +49,12 @@ Task<Result<void>> complete_records(Partition& source, const Uuid& id) {
 Task<Result<void>> compare_with_source(Partition& source, KeptLog& kept, bool is_prepared) {
   storage::Log& log = source.log();
   const Offset end{kept.end};
+  const Offset first = log.compactor().cleanable().segments.front().base_offset;
   if (log.config().kept_id == kept.id && end < log.log_start_offset()) {
-    if (is_prepared || end < log.tiering().local_start_offset()) kept.is_whole = false;
+    if (is_prepared || end < first) kept.is_whole = false;
     if (!is_prepared) kept.end = log.log_start_offset().value;
   }
-  if (!is_prepared || end < log.tiering().local_start_offset()) co_return ok();
+  if (!is_prepared || end < first) co_return ok();
   std::set<std::int64_t> producers;
   for (const auto& [id, one] : log.producers().producers())
     if (one.current_txn_first_offset.value_or(end) < end) producers.insert(id.value);
@@ -113,7 +114,12 @@ void add_deletion_settings(const MetadataImage& image, const Uuid& topic_id, sto
   }
   auto note = topic == nullptr ? std::nullopt : note_for_records(image, *topic);
   config.kept_id = note ? note->id : kZeroUuid;
-  if (!note) return;
+  if (!note) {
+    // Records that have aged while nobody could read them stay as long as the note of their return.
+    const auto own = config.retention_ms < 0 ? std::nullopt : find_deletion(image, topic_id);
+    if (own) config.retention_ms += std::min(own->until_ms - own->time_ms, INT64_MAX - config.retention_ms);
+    return;
+  }
   config.former_retention_ms = parse_java_integer<std::int64_t>(note->settings["retention.ms"]).value_or(-1);
   config.former_retention_bytes = parse_java_integer<std::int64_t>(note->settings["retention.bytes"]).value_or(-1);
 }

@@ -109,7 +109,7 @@ std::map<std::string_view, ReadValue> readers_for(TenantSettings& settings) {
       {"auto.create.topics.enable", boolean(settings.auto_create_topics_enable)},
       {"default.replication.factor",
        number(settings.default_replication_factor, 1, std::numeric_limits<std::int16_t>::max())},
-      {"delete.at.ms", number(settings.delete_at_ms, 0)},
+      {"delete.at.ms", number(settings.delete_at_ms, 1'000'000'000'000)},
       {"encryption", boolean(settings.is_encrypted)},
       {"listeners", listeners},
       {"max.changes.per.second", number(limits.changes_per_second, 1)},

@@ -6,7 +6,7 @@ import random
 
 from clients.ecosystem.scenarios import scenario
 from clients.transactions.application_run import Run
-from clients.transactions.applications import Application
+from harness.applications import Application
 
 
 def check(kind: type[Application], folder: pathlib.Path) -> str:

@@ -5,7 +5,7 @@ import pathlib
 import re
 
 from clients.ecosystem.scenarios import exactly_once, scenario
-from clients.transactions.applications import Flink
+from harness.applications import Flink
 from harness.paths import COMPAT
 
 

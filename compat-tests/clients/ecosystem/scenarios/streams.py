@@ -4,7 +4,7 @@
 import pathlib
 
 from clients.ecosystem.scenarios import exactly_once, scenario
-from clients.transactions.applications import Streams
+from harness.applications import Streams
 from harness.java_jars import SMOKE, jars
 
 

@@ -57,16 +57,22 @@ class UndeleteOperator {
     note_in_timeline(fmt::format("deletion with mishap {} of node {}", static_cast<int>(mishap), victim.id().value));
     if (mishap == misses_deletion || mishap == misses_both) take_down(victim);
     if (mishap == crash_in_deletion) crash_soon(victim);
+    bool is_in_flight = false;
     std::map<Uuid, PartitionName*> topics;
     for (PartitionName* const one : {&application_.log, &application_.table}) {
-      const Uuid id = cluster_.image->topics.find(StoredTopicView(one->topic))->id;
+      const Uuid id = cluster_.image->topics.find(server::StoredTopicView(one->topic))->id;
       topics[id] = one;
       client.insist("delete a topic", [&] {
         const wire::DeleteTopicsRequest request{.topics = {{.topic_id = id}}, .timeout_ms = 2500};
-        client.any_broker().call<wire::DeleteTopicsResponse>(request, 6);
+        const auto response = client.any_broker().call<wire::DeleteTopicsResponse>(request, 6);
+        is_in_flight |= !response || response->responses.front().error_code == wire::ErrorCode::REQUEST_TIMED_OUT;
         return cluster_.image->topics.find(id) == nullptr;
       });
       if (random_.percent(40)) client.insist("take the name", [&] { return client.try_create_topic(one->topic, 1); });
+    }
+    if (is_in_flight) {  // A late request would delete the topic again.
+      wait_until([this] { return is_healed_; });
+      sleep_for(aims_faults_ ? 10s : 70s);
     }
     // The outcome of a failed commit is unknown, so only seeds without scheduled faults commit.
     const int ending = aims_faults_ ? random_.between(0, 2) : 0;
@@ -103,7 +109,7 @@ class UndeleteOperator {
                                    server::deletion_call("undelete", server::DeletionQuery{.id = id.to_string()}));
       const std::string& message = reply.error().message;
       if (may_be_incomplete && is_healed_ &&
-          message.find("incomplete partitions: 0 (the brokers no longer") != std::string::npos && !has_returned())
+          message.find("in partition 0 (the brokers no longer") != std::string::npos && !has_returned())
         return false;
       if (now() > deadline) violation("undelete has no effect", message);
     }

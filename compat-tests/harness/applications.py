@@ -6,15 +6,16 @@ import urllib.request
 
 from harness.free_ports import free_ports
 from harness.java_jars import SMOKE, jars, java
+from harness.paths import COMPAT
 from harness.test_cache import kafka_jars, made_once, step
 
-HERE = pathlib.Path(__file__).resolve().parent
+SOURCES = COMPAT / "clients/transactions"
 REST_SECONDS_MAX = 30
 
 
 def java_command(folder: pathlib.Path, *arguments: str) -> list[str]:
     """Runs a class of applications/ or of Apache Kafka.  The temporary files that a kill leaves behind are in `folder`."""
-    source = HERE / "applications"
+    source = SOURCES / "applications"
     sources = sorted(source.glob("*.java"))
 
     def compile_into(classes: pathlib.Path) -> None:
@@ -108,15 +109,15 @@ class Flink(Application):
                             "JAVA_TOOL_OPTIONS": f"-XX:TieredStopAtLevel=1 -Djava.io.tmpdir={folder}"}
 
     def command(self) -> list[str]:
-        requirements = HERE / "flink" / "requirements.txt"
+        requirements = SOURCES / "flink" / "requirements.txt"
 
         def install(folder: pathlib.Path) -> None:
             step("/usr/bin/python3", "-m", "venv", folder)
             step(folder / "bin" / "pip", "install", "--quiet", "--disable-pip-version-check", "--require-hashes", "--no-deps",
                  "--only-binary", ":all:", "-r", requirements)
         python = made_once("transactions-flink", [requirements], install) / "bin" / "python"
-        connector = next(kafka_jars(HERE / "flink").glob("*.jar"))
-        return [str(python), str(HERE / "flink" / "copy_job.py"), self.address, str(self.folder), str(connector), self.source,
+        connector = next(kafka_jars(SOURCES / "flink").glob("*.jar"))
+        return [str(python), str(SOURCES / "flink" / "copy_job.py"), self.address, str(self.folder), str(connector), self.source,
                 *self.outputs]
 
 
