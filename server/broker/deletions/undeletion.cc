@@ -56,11 +56,11 @@ bool choose_records(const DeletionNote::Partition& partition, std::vector<KeptLo
                     const std::set<NodeId>& responding) {
   if (logs.empty())
     return std::ranges::any_of(partition.in_sync, [&](NodeId node) { return responding.contains(node); });
-  const std::int64_t end = std::ranges::max(logs, {}, &KeptLog::end).end;
+
   std::ranges::stable_sort(logs, std::greater(),
-                           [](const KeptLog& log) { return std::pair(log.end - log.start, log.is_whole); });
+                           [](const KeptLog& log) { return std::tuple(log.end, -log.start, log.is_whole); });
   logs.resize(1);
-  return logs.front().is_whole && logs.front().end == end;
+  return logs.front().is_whole;
 }
 
 // A controller of another release keeps no outcomes, and must not stop transactions.

@@ -46,9 +46,7 @@ std::vector<FetchSlotId> FetchSession::update(std::span<const FetchPartition> wa
     }
     CachedPartition& cached = partitions_.at(found->second);
     FetchPartition before = std::exchange(cached.wanted, partition);
-    // Once its name is resolved, it stays, unless the topic was undeleted under another.
-    if (partition.target.topic.name.empty()) cached.wanted.target = before.target;
-    partition_bytes_ += session_bytes_of(cached.wanted.target) - session_bytes_of(before.target);
+    cached.wanted.target = std::move(before.target);  // active() resolves its name.
     cached.wanted.slot = before.slot;
     cached.wanted.turn = before.turn;
     wake(cached);
@@ -104,9 +102,12 @@ std::vector<FetchPartition> FetchSession::active(const TopicNameOf& topic_name_o
   active.reserve(in_order.size());
   active_.reserve(in_order.size());
   for (FetchPartition* wanted : in_order) {
-    if (uses_topic_ids_ && wanted->target.topic.name.empty()) {
+    // A name stays after the deletion of its topic.  That can be undeleted under another.
+    const bool may_have_failed = partitions_.at(wanted->slot).high_watermark == kNoOffset;
+    if (uses_topic_ids_ && (wanted->target.topic.name.empty() || may_have_failed)) {
       partition_bytes_ -= session_bytes_of(wanted->target);
-      wanted->target.topic = topic_name_of(wanted->target.topic_id);
+      if (StoredTopic name = topic_name_of(wanted->target.topic_id); !name.name.empty())
+        wanted->target.topic = std::move(name);
       partition_bytes_ += session_bytes_of(wanted->target);
     }
     active.push_back(*wanted);

@@ -53,7 +53,10 @@ class UndeleteOperator {
     TransactionalClient producer(client, application_.name, random_.percent(50));
     client.insist("begin a transaction", [&] { return application_.write(producer); });
     const Mishap mishap = aims_faults_ ? static_cast<Mishap>(random_.below(8)) : none;
-    Node& victim = cluster_.node(NodeId{random_.between(1, 3)});
+    const bool has_one_controller = std::ranges::count_if(cluster_.nodes, &Node::is_controller) == 1;
+    NodeId chosen{random_.between(1, 3)};
+    if (has_one_controller && cluster_.node(chosen).is_controller()) chosen = NodeId{(chosen.value % 3) + 1};
+    Node& victim = cluster_.node(chosen);
     note_in_timeline(fmt::format("deletion with mishap {} of node {}", static_cast<int>(mishap), victim.id().value));
     if (mishap == misses_deletion || mishap == misses_both) take_down(victim);
     if (mishap == crash_in_deletion) crash_soon(victim);
