@@ -10,7 +10,7 @@ import tempfile
 import unittest
 from collections.abc import Sequence
 
-from faults.cluster.node_logins import PLAIN, SCRAM, sasl_settings
+from faults.cluster.node_logins import PLAIN, sasl_settings
 from harness.broker_process import muir_program
 from harness.cluster.cluster import Cluster, Node
 from harness.cluster.kept_records import muir

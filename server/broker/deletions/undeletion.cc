@@ -80,11 +80,11 @@ Task<LinkResult<DeletionOutcome>> commit_deletion_change(Links& calls, DeletionC
   co_return outcome;
 }
 
-ReturnPlan plan_return(const DeletionNote& note, std::vector<KeptLog> logs, const std::set<NodeId>& responding) {
+ReturnPlan plan_return(const DeletionNote& note, const std::vector<KeptLog>& logs, const std::set<NodeId>& responding) {
   constexpr std::size_t kNamedMax = 20;
   ReturnPlan plan{{.id = note.id}};
   std::multimap<std::pair<std::int64_t, NodeId>, KeptLog> by_replica;
-  for (KeptLog& log : logs) by_replica.emplace(std::pair(log.partition, NodeId{log.broker}), log);
+  for (const KeptLog& log : logs) by_replica.emplace(std::pair(log.partition, NodeId{log.broker}), log);
   std::vector<std::int64_t> incomplete;
   bool lacks_broker = false;
   for (const DeletionNote::Partition& partition : note.partitions) {
@@ -119,8 +119,7 @@ Task<std::vector<ReturnPlan>> survey_deletions(Links& calls, const std::vector<D
   co_await asking.close();
   std::vector<ReturnPlan> plans;
   plans.reserve(notes.size());
-  for (const DeletionNote& note : notes)
-    plans.push_back(plan_return(note, std::move(survey.logs[note.id]), survey.responding));
+  for (const DeletionNote& note : notes) plans.push_back(plan_return(note, survey.logs[note.id], survey.responding));
   co_return plans;
 }
 

@@ -19,7 +19,7 @@ struct ReturnPlan {
 };
 
 // Pure.  `responding` are the brokers that have reported their logs.
-ReturnPlan plan_return(const DeletionNote& note, std::vector<KeptLog> logs, const std::set<NodeId>& responding);
+ReturnPlan plan_return(const DeletionNote& note, const std::vector<KeptLog>& logs, const std::set<NodeId>& responding);
 
 // Returns a plan for each note, after the running brokers have caught up with this one.  See KeptLogsQuery.
 Task<std::vector<ReturnPlan>> survey_deletions(Links& calls, const std::vector<DeletionNote>& notes, bool prepares);

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <set>
+
 #include "server/metadata/links/link_call.h"
 #include "server/request/request_context.h"
 

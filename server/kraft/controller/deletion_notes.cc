@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "server/config/config_text.h"
 #include "server/kraft/controller/link_rules.h"
 #include "server/kraft/quorum/metadata_batch.h"
 #include "server/metadata/protections.h"

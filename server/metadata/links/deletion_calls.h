@@ -1,5 +1,10 @@
 #pragma once
 
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
 #include "server/metadata/links/link_call.h"
 #include "server/metadata/links/link_json.h"
 

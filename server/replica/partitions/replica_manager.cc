@@ -86,7 +86,7 @@ void warn_of_missing_store(const TopicImage& topic) {
 }  // namespace
 
 ReplicaManager::ReplicaManager(Shard& shard, HostedReplicas& replicas, LogManager& logs, Pool& pool,
-                               BrokerConfigPtr config, std::shared_ptr<const NodeSecurity> security,
+                               BrokerConfigPtr config, const std::shared_ptr<const NodeSecurity>& security,
                                ReplicaManagerEvents events)
     : shard_(shard),
       replicas_(replicas),

@@ -56,7 +56,7 @@ class ReplicaManager final : public MetadataSubscriber {
   // Everything passed outlives it.
   // `security`: how this broker connects to the leaders that it follows.
   ReplicaManager(Shard& shard, HostedReplicas& replicas, LogManager& logs, Pool& pool, BrokerConfigPtr config,
-                 std::shared_ptr<const NodeSecurity> security, ReplicaManagerEvents events);
+                 const std::shared_ptr<const NodeSecurity>& security, ReplicaManagerEvents events);
   ~ReplicaManager();
 
   // Sets the epoch that followers fetch with: that of this process's registration.  Called before the first apply().

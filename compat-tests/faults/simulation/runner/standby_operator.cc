@@ -1,5 +1,6 @@
 #include "compat-tests/faults/simulation/runner/standby_operator.h"
 
+#include <boost/json/serialize.hpp>
 #include <fmt/ranges.h>
 
 #include "compat-tests/faults/simulation/runner/link_operator.h"

@@ -38,7 +38,17 @@ LinkResult<> visit_batches(ByteView batches, Offset& next, Visit visit) {
 
 }  // namespace
 
-MissedDeletions::MissedDeletions(Copy copy) : copy_(std::move(copy)) { transactions_.add_aborted(copy_.aborted); }
+MissedDeletions::MissedDeletions(Copy copy) : copy_(std::move(copy)) {
+  for (const storage::AbortedTxn& one : copy_.aborted) aborted_[one.producer_id][one.last_offset] = one.first_offset;
+}
+
+// The cleaner of the copy may have removed the marker meanwhile, so only offsets count.
+bool MissedDeletions::is_aborted(const wire::BatchView& batch) const {
+  const auto ranges = aborted_.find(batch.producer_id());
+  if (!batch.is_transactional() || ranges == aborted_.end()) return false;
+  const auto range = ranges->second.lower_bound(batch.last_offset());
+  return range != ranges->second.end() && range->second <= batch.last_offset();
+}
 
 std::uint64_t MissedDeletions::hash_of(ByteView key) const {
   return storage::hash_key(key, std::bit_cast<storage::HashSecret>(secret_.bytes)).high;
@@ -101,10 +111,7 @@ void MissedDeletions::end_source(std::int64_t copied_by_ms) {
 
 LinkResult<> MissedDeletions::read_copy(ByteView batches, Offset& next) {
   return visit_batches(batches, next, [this](const wire::BatchView& batch) -> LinkResult<> {
-    const auto header = storage::BatchHeader::of(batch);
-    if (batch.is_control())
-      transactions_.on_control_batch(header, storage::EndTxnMarker::of(batch), batch.record_count() == 0);
-    if (batch.is_control() || transactions_.on_batch(header)) return {};
+    if (batch.is_control() || is_aborted(batch)) return {};
     const auto open = copy_.open.find(batch.producer_id());
     if (open != copy_.open.end() && open->second.first_offset <= batch.last_offset()) return {};
     if (missed_bytes_ > kMissedBytesMax) return too_many_keys();
@@ -119,8 +126,8 @@ LinkResult<> MissedDeletions::read_copy(ByteView batches, Offset& next) {
 
 void MissedDeletions::end_copy() {
   source_keys_.clear();
-  for (const auto& [producer, is_aborted] : continued_)
-    if (is_aborted) copy_.open.erase(producer);
+  for (const auto& [producer, has_abort] : continued_)
+    if (has_abort) copy_.open.erase(producer);
   while (!missed_.empty()) keys_.push_back(std::move(missed_.extract(missed_.begin()).value()));
 }
 

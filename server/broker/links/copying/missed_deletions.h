@@ -57,6 +57,7 @@ class MissedDeletions {
   LinkResult<> visit_records(const wire::BatchView& batch, Visit visit);
   std::uint64_t hash_of(ByteView key) const;
   void follow_transaction(const wire::BatchView& batch);
+  bool is_aborted(const wire::BatchView& batch) const;
   void settle_keys(const wire::BatchView& control);
   void fill_before(const wire::BatchView& batch, Offset from, Offset end, OwnedBytes& out);
   LinkResult<> fill_within(const wire::BatchView& batch, OwnedBytes& out);
@@ -65,7 +66,7 @@ class MissedDeletions {
   Copy copy_;  // `open` keeps the transactions whose marker the source lacks.
   const Uuid secret_ = Uuid::random();
   wire::Decompressor decompressor_;
-  storage::CleanedTransactions transactions_;
+  std::map<ProducerId, std::map<Offset, Offset>> aborted_;  // The first offsets of transactions, by their last.
   std::map<ProducerId, bool> continued_;  // Whether the next batch of such a producer at the source is an abort.
   std::deque<std::uint64_t> source_keys_;
   std::map<ProducerId, std::deque<std::uint64_t>> undecided_;  // These keys count once their transaction commits.

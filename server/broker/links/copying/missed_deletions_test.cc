@@ -60,6 +60,12 @@ TEST(MissedDeletions, AKeyOfAnOpenTransactionHidesNoDeletion) {
   EXPECT_EQ(continued(keyed_batch(0, "a"), keyed_batch(2, "a", ProducerId{7}), {Offset{1}}), "1A 2a ");
 }
 
+TEST(MissedDeletions, AnAbortWhoseMarkerIsCleanedHidesNoLaterKey) {
+  const ProducerId id{7};
+  EXPECT_EQ(continued(keyed_batch(2, "a", id), keyed_batch(5, "b"), {Offset{4}, {}, {{id, Offset{0}, Offset{1}}}}),
+            "4A 5b ");
+}
+
 TEST(MissedDeletions, ATransactionWhoseMarkerHasExpiredEndsBeforeTheNextOne) {
   const ProducerId id{7};
   const MissedDeletions::Copy here{Offset{2}, {{id, {Offset{1}}}}};

@@ -11,6 +11,7 @@
 
 #include "server/coordinator/machine/effects.h"
 #include "server/metadata/links/link_json.h"
+#include "server/metadata/links/link_messages.h"
 
 // The calls of a link's driver to the leaders of partitions (docs/internals/formats/links.md).
 namespace muir::server {

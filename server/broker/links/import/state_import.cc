@@ -296,7 +296,8 @@ std::vector<LinkedMember> StateImport::members() const {
 
 // Transactions come first: their markers can still commit offsets.
 Task<LinkResult<>> StateImport::wipe(std::vector<LinkRange> discarded) {
-  ImportCall of_groups{.discarded = std::move(discarded)}, of_transactions{.ids = scopes_.front().ids};
+  ImportCall of_groups, of_transactions{.ids = scopes_.front().ids};
+  of_groups.discarded = std::move(discarded);
   if (is_in_drill(link_)) of_groups.ids = group_ids();
   if (is_in_drill(link_) && !of_transactions.ids) {
     of_transactions.ids.emplace();

@@ -17,7 +17,7 @@ LinkResult<> check_compared(const MetadataImage& image, const CopySurvey& survey
                             const std::map<Uuid, std::string>& survivors) {
   LinkResult<> compared;
   const bool has_current_copy = std::ranges::any_of(survey, [](const SurveyedPartition& copy) {
-    return copy.start < copy.end && copy.source_epoch >= 0 && !copy.is_retrying;
+    return copy.start < copy.end && copy.source_epoch >= 0 && copy.lag.ms == 0;
   });
   for (const SurveyedPartition& copy : survey) {
     const auto name = survivors.find(copy.topic_id);
@@ -32,7 +32,9 @@ LinkResult<> check_compared(const MetadataImage& image, const CopySurvey& survey
     if (there == nullptr || copy.start == copy.end) continue;
     // A source that starts has no leaders yet.  One that stays offline must not stop the offsets of the others.
     if (there->leader == kNoNode && has_current_copy) continue;
-    if (copy.is_retrying || (copy.problem.empty() && copy.source_epoch != there->leader_epoch))
+    // A fetch to a machine that has restarted can hang.
+    const bool is_silent = copy.lag.records == 0 && copy.lag.ms > 0;
+    if (copy.is_retrying || (copy.problem.empty() && (is_silent || copy.source_epoch != there->leader_epoch)))
       compared = LinkError{partition_name_in(image, copy) + " has not been compared with its leader at the source."};
   }
   return compared;
