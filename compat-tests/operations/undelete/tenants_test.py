@@ -76,6 +76,18 @@ class Tenants(Keeping):
             self.assertEqual(self.problems()["loop-59"], "")
             side.muir("topic", "undelete", "neighbour")
 
+    def test_the_entries_of_a_tenant_level_off(self) -> None:
+        side = self.start(tenant=("max.topics=500",))
+        for verb in ("create",), ("delete", "--yes"):
+            side.muir("topic", *verb, "neighbour")
+        for first in range(0, 3000, 250):
+            names = [f"loop-{number}" for number in range(first, first + 250)]
+            m.ask(side, "CreateTopics", topics=[{"name": name, "num_partitions": 1, "replication_factor": 1} for name in names])
+            m.ask(side, "DeleteTopics", topics=[{"name": name} for name in names], timeout_ms=60_000)
+            m.becomes(side.topics, {})
+        eventually("the oldest go", lambda: 1500 < len(self.kept()) < 2500, 120)
+        side.muir("topic", "undelete", "neighbour")
+
     def test_a_tenant_returns_within_its_grace_and_leaves_nothing_afterwards(self) -> None:
         side = self.start(tenant=("max.topics=9",))
         for name in "orders", "kept":

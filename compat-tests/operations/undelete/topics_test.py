@@ -13,6 +13,8 @@ from operations.links import mirrored as m
 from operations.links.scripted_clients import GROUP_SETTINGS, Producer, await_log, await_offset, commit, committed, join_each_type
 from operations.undelete.keeping import KEEPING, Keeping
 
+ALTER = 7
+
 
 class Topics(Keeping):
     def fill(self, name: str = "orders", configs: dict[str, str] | None = None) -> None:
@@ -160,6 +162,28 @@ class Topics(Keeping):
         self.refused("more users read public", "topic", "undelete", "orders", "--as", "public")
         self.refused("reserved", "topic", "undelete", "orders", "--as", "__transaction_state")
         self.topic("undelete", "orders", "--as", "private")
+
+    def test_permissions(self) -> None:
+        side = self.start(settings=m.AUTHORIZER | {"super.users": "User:nobody", "allow.everyone.if.no.acl.found": "true"})
+        for name in "hidden", "unreadable":
+            self.fill(name)
+            self.delete(name)
+        m.add_acl(side, "alice", "hidden")
+        for name, denied in ("unreadable", m.READ), ("kafka-cluster", ALTER):
+            m.add_acl(side, "ANONYMOUS", name, m.ALL)
+            m.add_acl(side, "ANONYMOUS", name, denied, m.DENY)
+        self.assertEqual(self.problems(), {"unreadable": ""})
+        self.refused("No such deletion", "topic", "undelete", "hidden")
+        self.refused("needs Read", "topic", "undelete", "unreadable", "--as", "mine")
+        for verb in ("purge", "--yes"), ("protect",), ("unprotect",):
+            self.refused("ALTER", "topic", *verb, "unreadable")
+
+    def test_the_doctor_recommends_the_setting(self) -> None:
+        side = self.start(3)
+        self.assertNotIn("no-undelete", side.try_muir("doctor").stdout)
+        with logs.stopped(side.nodes[2]) as node:
+            del node.settings["muir.undelete.retention.ms"]
+        eventually("the advice", lambda: "no-undelete" in side.try_muir("doctor").stdout)
 
     def test_kafka_starts_on_kept_and_undeleted_topics(self) -> None:
         side = self.start()
