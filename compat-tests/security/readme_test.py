@@ -86,6 +86,7 @@ ELSEWHERE = [
         "for name in host", "cat > broker.properties", "muir broker", "for name in acme zenith; do\n  muir", "muir tenant alter",
         "for name in acme zenith; do\n  cat", "$ muir consume", "$ curl", "cat > bills.sh", "$ sh bills.sh",
         "$ muir tenant describe")),
+    ("docs/start/move-by-link.md", "muir link create shop", "manual_test.py", "runs it without a proxy"),
     (STRIMZI, "docker build", "strimzi_cases.py", "rolls pods to that image, under a stand-in for the operator"),
     (STRIMZI, "config.providers=", "providers_test.py", "resolves such variables with a mock of the API server"),
     (TEST_BROKER, "docker build", None, "no test has Docker; modules_test.py builds the image by buildah"),

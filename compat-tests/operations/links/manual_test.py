@@ -41,6 +41,15 @@ class Manual(unittest.TestCase):
         self.assertEqual(re.findall(r"(?m)^(before|after)$", output), ["before", "after"])
         self.assertEqual(linked.source.end("greetings"), 1)
 
+    def test_the_example_of_waves(self) -> None:
+        linked = self.start(Linked(name="rest"))
+        for topic in "orders", "other":
+            linked.source.create_topic(topic)
+        block, = (one for one in blocks_of("start/move-by-link.md", {"kafka:9092": linked.source.bootstrap}) if "create shop" in one)
+        self.shell(block.replace("--yes", "--yes --no-proxy").replace("\n", f" -b {linked.destination.bootstrap}\n"))
+        self.assertEqual((linked.destination.produce("orders", [b"moved"]), linked.source.produce("other", [b"stays"])), (0, 0))
+        linked.wait_for_status(lambda status: status["topic_count"] == 1)
+
     def test_a_failover_and_the_way_back(self) -> None:
         linked = self.start(Linked(proxies=1, name="standby"))
         east, west = linked.source, linked.destination

@@ -37,7 +37,7 @@ class Doctor(unittest.TestCase):
         self.client = self.folder / "client.properties"
 
     def test_a_cluster_with_a_client(self) -> None:
-        cluster = self.enterContext(Cluster(self.folder, {"auto.create.topics.enable": "false"}))
+        cluster = self.enterContext(Cluster(self.folder, {"auto.create.topics.enable": "false", "muir.undelete.retention.ms": "86400000"}))
         server = ["-b", cluster.nodes[0].address]
         eventually("three brokers are known", lambda: json.loads(muir("cluster", "health", *server, "-o", "json"))["broker_count"] == 3)
         muir("topic", "create", "sound", *server)

@@ -42,7 +42,7 @@ def call_every_route(client: DescribedClient, name: str) -> dict[tuple[str, str]
               ("PATCH", "brokers/*/configs"): {"configs": {"log.retention.ms": "777777777"}},
               ("DELETE", "connections"): {"user": name}, ("DELETE", "topics/*/records"): {"before": "end"}}
     results = {}
-    for method, path in sorted({**bodies, **OPERATIONS}, key=lambda route: route[0] == "DELETE"):
+    for method, path in sorted({**bodies, **OPERATIONS}, key=lambda route: (route[0] == "DELETE", route[1] != "protections/*")):
         query = {"principal": "User:a", "operation": "Read", "resource": f"topic:{name}"} if path == "acls/explain" else {}
         target = path.replace("brokers/*", "brokers/1").replace("tenants/*", "tenants/zenith").replace("*", name)
         results[method, path] = client.call(method, target, bodies.get((method, path)), **query)
@@ -88,7 +88,8 @@ class OneBroker(unittest.TestCase):
         results = call_every_route(self.acme, "own")
         self.assertEqual({route for route, (status, _) in results.items() if status != 200},
                          {route for route in OPERATIONS if route[1].startswith(("tenants", "links", "usage"))}
-                         | {("PATCH", "brokers/*/configs"), ("GET", "cluster/traffic")})
+                         | {("PATCH", "brokers/*/configs"), ("GET", "cluster/traffic")}
+                         | {("POST", "undelete"), ("DELETE", "deletions/*")})  # Nothing is kept.
         self.acme.must("POST", "topics", {"name": "measured"})
         self.acme.must("POST", "topics/measured/messages", {"value": "v"})
         shown = json.dumps(list(results.values())) + self.acme.exchange("GET", "/metrics")[1].decode()
