@@ -368,11 +368,12 @@ TEST_F(LinkedCoordinatorTest, ServesWithoutAControllerWhileItsFollowersFetch) {
   publish_link(LinkPhase::copying);
   pass(kLongSilence);
   const auto counted = count("x");
-  EXPECT_FALSE(*counted);
-
-  for (const auto& partition : partitions)
-    EXPECT_TRUE(read(partition, 0, {FetchIsolation::log_end, true, NodeId{2}, 102}));
-  pass(std::chrono::milliseconds(100));
+  for (int fetches = 0; fetches < 2; ++fetches) {  // The first may have waited in the socket.
+    EXPECT_FALSE(*counted);
+    for (const auto& partition : partitions)
+      EXPECT_TRUE(read(partition, 0, {FetchIsolation::log_end, true, NodeId{2}, 102}));
+    pass(std::chrono::milliseconds(100));
+  }
 
   ASSERT_TRUE(*counted);
   EXPECT_EQ((*counted)->error, ErrorCode::NONE);

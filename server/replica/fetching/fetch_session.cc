@@ -103,7 +103,7 @@ std::vector<FetchPartition> FetchSession::active(const TopicNameOf& topic_name_o
   active_.reserve(in_order.size());
   for (FetchPartition* wanted : in_order) {
     // A name stays after the deletion of its topic.  That can be undeleted under another.
-    const bool may_have_failed = partitions_.at(wanted->slot).high_watermark == kNoOffset;
+    const bool may_have_failed = topic_name_of && partitions_.at(wanted->slot).high_watermark == kNoOffset;
     if (uses_topic_ids_ && (wanted->target.topic.name.empty() || may_have_failed)) {
       partition_bytes_ -= session_bytes_of(wanted->target);
       if (StoredTopic name = topic_name_of(wanted->target.topic_id); !name.name.empty())

@@ -74,6 +74,7 @@ void MissedDeletions::follow_transaction(const wire::BatchView& batch) {
   if (open == copy_.open.end() || batch.last_offset() < open->second.first_offset || continued_.contains(open->first))
     return;
   if (batch.base_offset() < copy_.end) {
+    aborted_[open->first][copy_.end] = open->second.first_offset;  // Until its marker comes.
     copy_.open.erase(open);
     return;
   }
@@ -82,6 +83,8 @@ void MissedDeletions::follow_transaction(const wire::BatchView& batch) {
 }
 
 void MissedDeletions::settle_keys(const wire::BatchView& control) {
+  if (const auto ranges = aborted_.find(control.producer_id()); ranges != aborted_.end())
+    ranges->second.erase(copy_.end);
   const auto keys = undecided_.extract(control.producer_id());
   const auto marker = storage::EndTxnMarker::of(control);
   if (keys && !(marker && marker->is_abort)) std::ranges::copy(keys.mapped(), std::back_inserter(source_keys_));

@@ -188,7 +188,7 @@ std::optional<StateChange> other_offset_of(const LinkNames& names, const wire::R
   if (!key.ok() || !partition.ok() || rest.size() > kRestBytesMax || is_never_copied(topic) || names.topic(topic))
     return std::nullopt;
   const auto group = names.group(source_group);
-  if (!group) return std::nullopt;
+  if (!group || !topic.starts_with(names.to_source(names.prefix()))) return std::nullopt;
   StateChange change{EntryKey{*group, EntryKey::kOtherOffset, rest}.text(), std::nullopt};
   if (record.value) change.entry = StateEntry{"1"};
   return change;

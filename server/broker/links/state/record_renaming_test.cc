@@ -132,6 +132,7 @@ TEST_F(RecordRenaming, ATransactionWithAnythingOutsideTheScopeIsIncomplete) {
     EXPECT_TRUE(open_transaction({offsets}).is_incomplete);
     groups.mark(4, true);
   }
+  groups.write({offset_commit_tombstone("g", "other", 0)});  // The table notes that the group spans two waves.
   EXPECT_EQ(table.bytes_without(FollowedTopic::transactions), 0U);
 }
 
