@@ -369,6 +369,7 @@ TEST_F(LinkedCoordinatorTest, ServesWithoutAControllerWhileItsFollowersFetch) {
   pass(kLongSilence);
   const auto counted = count("x");
   for (int fetches = 0; fetches < 2; ++fetches) {  // The first may have waited in the socket.
+    pass(std::chrono::milliseconds(1));
     EXPECT_FALSE(*counted);
     for (const auto& partition : partitions)
       EXPECT_TRUE(read(partition, 0, {FetchIsolation::log_end, true, NodeId{2}, 102}));
