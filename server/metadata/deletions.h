@@ -42,7 +42,7 @@ struct DeletionNote {
   std::map<std::int64_t, Cut> cuts;      // By partition.
 };
 
-// What a note costs and when it ends, without parsing it.  It views the image.
+// The size and the times of a note, read without parsing it.  It views the image.
 struct DeletionEntry {
   Uuid id;
   std::string_view topic;
@@ -71,7 +71,7 @@ std::map<Uuid, std::string> changed_deletions(const MetadataChanges& changes);
 // Returns the ids that have neither a topic nor a note any more.
 std::set<Uuid> topics_gone_for_good(const MetadataImage& image, const MetadataChanges& changes);
 
-// What the files of a topic know it by, if it has returned with another name or id.  Empty fields have not changed.
+// The first name and id of a topic that has returned with others.  Empty fields have not changed.
 struct TopicOrigin {
   std::string name;  // In the names of tiered objects.
   Uuid id;           // Authenticated in encrypted batches.

@@ -9,8 +9,6 @@ namespace {
 
 constexpr std::string_view kProtectedMark = "@protected:";
 
-// namespace
-
 }  // namespace
 
 bool matches_wildcards(std::string_view pattern, std::string_view name) {

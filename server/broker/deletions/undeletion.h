@@ -11,7 +11,7 @@ namespace muir::server {
 // Returns when this broker has applied the change.
 Task<LinkResult<DeletionOutcome>> commit_deletion_change(Links& calls, DeletionChange change);
 
-// What the running brokers have kept of one deletion.
+// The kept logs with which one deletion can be undone.
 struct ReturnPlan {
   TopicReturn wanted;  // Without its name.
   std::int64_t offset_count = 0;

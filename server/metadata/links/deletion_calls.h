@@ -19,7 +19,7 @@ LinkCall deletion_call(std::string_view verb, const Body& body) {
   return {"topics", std::string(verb), to_link_json(body)};
 }
 
-// What a client asks for.  It selects the deletions that match all given fields.
+// A client's request.  It selects the deletions that match all given fields.
 struct DeletionQuery {
   std::string topic;  // For protections it is a pattern.
   std::string id;

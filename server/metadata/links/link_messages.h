@@ -205,7 +205,7 @@ struct PromotionReport {
   std::vector<EndedTransaction> transactions;
   bool may_lack_state = false;  // The link had not read all topics, groups and transactions once.
   bool is_drill = false;
-  std::vector<std::string> warnings;  // What the link had failed to copy, and what the promotion has skipped or undone.
+  std::vector<std::string> warnings;  // Copying failures, skipped partitions and undone restrictions.
   std::optional<std::set<std::string>> transactional_ids;  // The imported ones, if no filter selects them.
 };
 BOOST_DESCRIBE_STRUCT(PromotionReport, (),

@@ -63,7 +63,7 @@ struct OperatedLink {
             server::to_link_json(server::SwitchOptions{.watch_ms = 0, .needs_no_proxy = true}));
   }
 
-  // What the leaders of the applications' topics commit during `work` may be discarded.
+  // Runs `work`, and allows the loss of the records that are committed meanwhile.
   void discarding(bool includes_earlier, const std::function<void()>& work) const {
     std::vector<TopicPartition> all;
     for (const auto& [id, topic] : destination->image->topics.by_id())

@@ -69,7 +69,7 @@ class SteppedApplication {
     std::string value;
     std::int64_t offset = -1;
     std::vector<Record> changes;
-  } last;  // What write() has sent.
+  } last;  // The records of the last write().
 
   ClusterClient client_of(const Cluster& cluster) {
     if (!is_tenant_) return {cluster.broker_addresses(), Random(random_.next())};

@@ -4,7 +4,7 @@
 
 namespace muir::server {
 
-// What a destination does at its source besides reading, if that is Muir.
+// The notices that a destination sends to a source that is Muir.
 
 // A link has this note once its switch has closed the source.
 inline constexpr const char* kSourceClosedNote = "source-closed";

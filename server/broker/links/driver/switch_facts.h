@@ -18,7 +18,7 @@ struct CopyNames {
   std::set<std::string> forwarded;  // The texts by which a proxy can know it, as in ClientUse.
 };
 
-// What a driver has last found out about a link.  The decisions of a switch depend on nothing else.
+// A driver's latest observations of a link.  The decisions of a switch depend on nothing else.
 struct SwitchFacts {
   std::string topic_of(const SurveyedPartition& copy) const {
     const auto found = names.find(copy.topic_id);

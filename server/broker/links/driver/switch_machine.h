@@ -109,7 +109,7 @@ class SwitchMachine {
   const SwitchFacts& facts_;
   LinkRecord link_;
   SwitchNote note_;
-  const ConfigMap proxies_;  // Those that were registered at the beginning.
+  const ConfigMap proxies_;  // The proxies that were registered at the beginning.
   std::vector<Round> rounds_;
   std::size_t round_ = 0;
   std::size_t step_ = 0;

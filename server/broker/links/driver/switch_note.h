@@ -35,7 +35,7 @@ BOOST_DESCRIBE_STRUCT(SwitchNote, (),
                       (options, cancellation, step, is_failover, drained_offsets, source_producer_id, held_since_ms,
                        pause_ms, closes_source, used_ids))
 
-// What the link's last pass has failed to copy.  It is a note, so that the report of a failover has it.
+// The failures of the link's last pass.  They are a note, so that the report of a failover has them.
 struct LinkGaps {
   static constexpr const char* kNote = "gaps";
 

@@ -16,7 +16,7 @@ class StateImport {
  public:
   enum class Step : std::uint8_t {
     conflicts,  // Fails with a final error if a switch would disturb clients of this cluster, or exceed a limit.
-    // Those of a promotion in their order, each in a phase_version of its own:
+    // The steps of a promotion in order, each in a phase_version of its own:
     coordinator_epochs,
     groups,
     transactions,
