@@ -21,11 +21,14 @@ constexpr std::uint64_t kRemainsStepBytes = 4 << 20;
 
 constexpr std::int64_t kKeptLogBytes = 32 << 10;  // Counts for the directory and the small files.
 
-// Returns how much less than a tenth of the disk, or than 20 GiB, is free.  Blocks.
-std::int64_t missing_room(const std::string& log_dir) {
+// Returns how many of `kept_bytes` may stay, so that a tenth of the disk, or 20 GiB, is free.  Removing less than a
+// tenth of the free space would not help a disk.  Blocks.
+std::int64_t room_for_kept_logs(const std::string& log_dir, std::int64_t kept_bytes) {
   constexpr std::int64_t kFreeBytesMax = std::int64_t{20} << 30;
   const auto space = storage::file_system_space(log_dir);
-  return space ? std::min(space->total_bytes / 10, kFreeBytesMax) - space->usable_bytes : 0;
+  if (!space) return kept_bytes;
+  const std::int64_t missing = std::min(space->total_bytes / 10, kFreeBytesMax) - space->usable_bytes;
+  return std::max(kept_bytes - missing, space->usable_bytes / 10);
 }
 
 // Stores the batches, and returns the offset after them.  Blocks.
@@ -129,8 +132,8 @@ Task<void> RemainsKeeper::remove_expired() {
   const Instant began = clock.now();
   std::vector<LogManager::DirStatus> dirs = logs_.dirs();
   std::erase_if(dirs, [](const LogManager::DirStatus& dir) { return !dir.is_online; });
-  const auto lacks_room = [&] {
-    return std::ranges::any_of(dirs, [](const auto& dir) { return missing_room(dir.path) > 0; });
+  const auto lacks_room = [&, kept = kept_bytes_] {
+    return std::ranges::any_of(dirs, [kept](const auto& dir) { return room_for_kept_logs(dir.path, kept) <= kept; });
   };
   bool is_due = has_news_ || began - checked_at_ >= check_interval_ ||
                 ((has_growing_logs_ || !holds_.empty()) && began - checked_at_ >= kGrowthInterval);
@@ -143,14 +146,16 @@ Task<void> RemainsKeeper::remove_expired() {
   std::erase_if(holds_, [began](const auto& held) { return held.second.until < began; });
   std::int64_t difference = -used_bytes_;
   std::vector<Entry> all;
+  kept_bytes_ = 0;
   for (const LogManager::DirStatus& dir : dirs) {
     std::vector<Entry> left = co_await remove_expired_in(dir.path);
     std::int64_t kept_bytes = 0;
     for (const Entry& entry : left) (entry.is_kept_log ? kept_bytes : difference) += entry.bytes;
     std::erase_if(left, [](const Entry& entry) { return !entry.is_kept_log; });
-    const auto measure = [&] { return missing_room(dir.path); };
-    const std::int64_t missing = co_await pool_.run(measure);
-    co_await make_room(left, kept_bytes - missing, "the disk is nearly full");
+    const auto measure = [&] { return room_for_kept_logs(dir.path, kept_bytes); };
+    const std::int64_t room_on_disk = co_await pool_.run(measure);
+    kept_bytes_ = std::max(kept_bytes_, kept_bytes);
+    co_await make_room(left, room_on_disk, "the disk is nearly full");
     std::ranges::move(left, std::back_inserter(all));
   }
   used_bytes_ += difference;

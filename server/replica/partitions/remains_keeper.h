@@ -66,6 +66,7 @@ class RemainsKeeper {
   Pool& pool_;
   std::atomic<std::int64_t> used_bytes_{0};
   MetadataImagePtr image_;
+  std::int64_t kept_bytes_ = 0;  // In the log directory that has the most.
   bool has_news_ = false;
   bool has_growing_logs_ = false;
   Instant checked_at_;
