@@ -55,6 +55,8 @@ muir_library(server/runtime DEPENDS wire/base storage/disk server/runtime/metric
 muir_library(server/runtime/http DEPENDS wire/base wire/codec wire/http PRIVATE_LINK Boost::url OpenSSL::SSL)
 
 # Floor 3
+muir_library(server/schemas DEPENDS wire/record
+             wire/base wire/codec LINK Boost::json PRIVATE_LINK RE2)
 muir_library(server/config/documentation)
 muir_library(server/config/kubernetes DEPENDS wire/base wire/codec server/runtime/http PRIVATE_LINK RE2 Boost::json)
 muir_library(server/config DEPENDS wire/base wire/codec auth/sasl auth/claims auth/tls server/config/documentation
@@ -75,6 +77,8 @@ muir_library(server/transport DEPENDS wire/base wire/codec wire/schema auth/acl 
              server/runtime/metrics server/runtime server/config server/transport/tokens)
 
 # Floor 5
+muir_library(server/registry DEPENDS wire/base wire/codec wire/record server/schemas server/config server/metadata
+             PRIVATE_LINK OpenSSL::Crypto)
 muir_library(server/client/connection DEPENDS wire/base wire/codec wire/schema auth/tls server/runtime server/config
              server/transport/tokens server/transport)
 muir_library(server/client/admin DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime/metrics
@@ -90,7 +94,9 @@ muir_library(server/client/records DEPENDS wire/base wire/codec wire/schema wire
 muir_library(server/client/tiering DEPENDS wire/base storage/tiering server/config server/client/connection
              server/client/admin server/client/pages)
 muir_library(server/errors DEPENDS wire/base wire/codec wire/record storage/log server/runtime server/transport)
-muir_library(server/client/schemas DEPENDS wire/base wire/codec wire/schema wire/record server/runtime/http server/config
+muir_library(server/client/schemas DEPENDS wire/http server/metadata/links
+             server/schemas
+             wire/base wire/codec wire/schema wire/record server/runtime/http server/config
              server/client/connection PRIVATE_LINK Boost::url)
 muir_library(server/client/search DEPENDS wire/base server/config server/client/connection server/client/schemas
              PRIVATE_LINK RE2)
@@ -210,6 +216,10 @@ muir_library(server/broker/links DEPENDS server/replica/partitions
              server/broker/links/copying server/broker/links/import server/broker/links/driver)
 muir_library(server/broker/deletions DEPENDS server/metadata server/metadata/links server/kraft/channel
              server/tenancy/tenant server/replica/partitions server/coordinator/host server/broker/services server/broker/links)
+muir_library(server/broker/registry DEPENDS wire/base wire/codec wire/record wire/schema storage/log server/runtime
+             server/runtime/metrics server/config server/schemas server/metadata server/metadata/links server/transport
+             server/errors server/registry server/tenancy/tenant server/tenancy/quota server/kraft/channel server/request
+             server/broker/client server/broker/services server/broker/links server/broker/deletions)
 muir_library(server/proxy/access DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime
              server/config server/metadata server/errors server/tenancy/tenant server/kraft/quorum server/request
              server/metadata/links TEST_DEPENDS server/tenancy/audit server/tenancy/quota LINK server_handlers)
@@ -224,6 +234,8 @@ muir_library(server/proxy/tenants DEPENDS wire/base wire/schema wire/record serv
 # Floor 9
 muir_library(server/admin/http DEPENDS wire/base wire/codec wire/record auth/sasl auth/tls server/runtime server/config
              server/transport PRIVATE_LINK Boost::url)
+muir_library(server/admin/registry DEPENDS wire/base wire/codec wire/schema auth/sasl server/registry server/tenancy/tenant
+             server/tenancy/quota server/request server/request/login server/broker/registry server/admin/http)
 muir_library(server/admin/strimzi DEPENDS wire/base storage/log auth/tls server/config/kubernetes server/config
              server/admin/http)
 muir_embedded_files(console_files server/admin/console/web)
@@ -243,14 +255,16 @@ muir_library(server/admin/traffic DEPENDS wire/base wire/schema server/runtime/m
 muir_library(server/admin/cruise_control DEPENDS wire/base wire/codec server/runtime/metrics server/runtime
              server/config server/metadata server/client/connection server/client/admin server/client/plugins
              server/client/records server/broker/services server/admin/metrics)
-muir_library(server/handlers/steps DEPENDS server/broker/deletions
+muir_library(server/handlers/steps DEPENDS server/broker/registry
+             server/broker/deletions
              wire/base wire/codec wire/schema wire/record storage/log
              server/runtime/metrics server/runtime server/config server/metadata server/errors server/tenancy/tenant
              server/kraft/quorum server/kraft/controller server/kraft/channel server/replica/partitions server/request
              server/coordinator/transaction server/coordinator/host server/net server/broker/share
              server/broker/services server/broker/tenants server/tenancy/audit server/request/authorizers
              server/metadata/links server/broker/links)
-muir_handlers(server/handlers DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log auth/sasl
+muir_handlers(server/handlers DEPENDS server/broker/registry
+             wire/base wire/codec wire/schema wire/record storage/disk storage/log auth/sasl
               server/runtime/metrics server/runtime server/config server/metadata server/errors server/tenancy/tenant
               server/tenancy/quota server/kraft/quorum server/kraft/controller server/kraft/channel
               server/replica/partitions server/replica/fetching server/request server/request/login
@@ -266,7 +280,8 @@ muir_library(server/handlers/tenant DEPENDS wire/base wire/codec wire/schema ser
 muir_library(server/process/plugins DEPENDS server/config server/client/plugins server/tenancy/quota
              server/kraft/channel server/admin/metrics server/admin/cruise_control)
 muir_version_source(version_source)
-muir_library(server/process DEPENDS server/metadata/links
+muir_library(server/process DEPENDS server/broker/registry server/admin/registry
+             server/metadata/links
              server/broker/deletions
              wire/base wire/codec wire/schema storage/disk storage/log auth/acl auth/sasl
              server/runtime server/runtime/http server/config server/config/container server/metadata server/transport
@@ -288,7 +303,8 @@ muir_library(server/process/migration DEPENDS storage/disk storage/log storage/r
 
 # Floor 11
 muir_library(server/cli/command_line DEPENDS wire/base wire/codec wire/record PRIVATE_LINK CLI11::CLI11)
-muir_library(server/cli/target DEPENDS wire/base wire/schema server/config server/client/connection
+muir_library(server/cli/target DEPENDS server/client/admin
+             wire/base wire/schema server/config server/client/connection
              server/client/schemas server/cli/command_line)
 muir_library(server/cli/records DEPENDS wire/base wire/codec wire/record server/config server/client/connection
              server/client/admin
@@ -296,7 +312,8 @@ muir_library(server/cli/records DEPENDS wire/base wire/codec wire/record server/
              LINK Boost::json PRIVATE_LINK RE2)
 muir_library(server/cli/bench DEPENDS wire/base wire/codec wire/schema wire/record server/transport
              server/client/connection server/cli/command_line server/cli/target LINK Boost::json)
-muir_library(server/cli/commands DEPENDS server/client/links
+muir_library(server/cli/commands DEPENDS server/client/schemas
+             server/client/links
              wire/base wire/codec storage/disk storage/log auth/sasl server/config
              server/config/container server/client/connection server/client/admin server/client/balancer
              server/client/doctor server/tenancy/tenant server/kraft/quorum server/replica/encryption server/process
@@ -335,7 +352,7 @@ muir_runs_rarely(server/broker/links/import server/broker/links/state server/bro
                  server/coordinator/streams_group)
 muir_runs_rarely(server/broker/links/driver server/proxy/links server/proxy/tenants server/broker/links server/broker/deletions)
 muir_runs_rarely(server/client/tiering server/cli/tiered server/client/links server/cli/links)
-muir_runs_rarely(server/broker/client server/broker/links/source server/broker/links/mirror)
+muir_runs_rarely(server/client/schemas server/broker/client server/broker/links/source server/broker/links/mirror)
 # Beast, Asio and CLI11 need much memory.
 muir_compiled_alone(server/admin/http/http_parsing.cc server/cli/command_line/command_line.cc)
 # These define macros for the headers that they include.

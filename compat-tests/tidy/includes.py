@@ -4,7 +4,8 @@ import re
 
 LAYERS = {"wire": 0, "storage": 1, "auth": 1, "server": 2}
 # A folder of server/ uses only itself and the folders on lower floors.
-FLOORS = {"runtime": 2, "config": 3, "metadata": 4, "transport": 4, "client": 5, "errors": 5, "tenancy": 5, "kraft": 6,
+FLOORS = {"runtime": 2, "config": 3, "schemas": 3, "metadata": 4, "transport": 4, "client": 5, "errors": 5, "registry": 5,
+          "tenancy": 5, "kraft": 6,
           "replica": 6, "request": 6, "coordinator": 7, "net": 7, "broker": 8, "proxy": 8, "admin": 9, "handlers": 9,
           "process": 10, "cli": 11}
 ASIO_FOLDERS = {"server/runtime", "server/net", "server/admin/http"}

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "server/config/group_config.h"
+#include "server/config/schema_keys.h"
 #include "server/config/topic_values.h"
 
 namespace muir::server {
@@ -150,6 +151,9 @@ std::vector<ConfigEntry> describe_topic(const ConfigMap& topic, const BrokerConf
     entries.push_back(
         own_entry(key, own, value_or_default(key, layers), ConfigSource::DYNAMIC_TOPIC_CONFIG, std::move(inherited)));
   }
+  for (const ConfigKey& key : schema_topic_keys())
+    if (own.contains(key.name))
+      entries.push_back(own_entry(key, own, value_or_default(key, own), ConfigSource::DYNAMIC_TOPIC_CONFIG, {}));
   return entries;
 }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "server/config/schema_keys.h"
+
 namespace muir::server {
 namespace {
 
@@ -39,7 +41,10 @@ const ConfigKey* find_broker_key(std::string_view name) {
   const ConfigKey* key = find_in(broker_keys(), name);
   return key != nullptr ? key : find_in(muir_keys(), name);
 }
-const ConfigKey* find_topic_key(std::string_view name) { return find_in(topic_keys(), name); }
+const ConfigKey* find_topic_key(std::string_view name) {
+  const ConfigKey* key = find_in(topic_keys(), name);
+  return key != nullptr ? key : find_in(schema_topic_keys(), name);
+}
 const ConfigKey* find_group_key(std::string_view name) { return find_in(group_keys(), name); }
 const ConfigKey* find_client_metrics_key(std::string_view name) { return find_in(client_metrics_keys(), name); }
 

@@ -192,6 +192,14 @@ constexpr ConfigKey kMuirKeys[] = {
     {"muir.sasl.plain.verifier.user.pattern", STRING, "[a-z0-9_][a-z0-9._-]*", any_value(), MEDIUM, read_only, honoured,
      "A regular expression for the whole of each user name that is given to the verifier. It should allow one spelling "
      "for each account: a directory may ignore case and realm, but ACLs do not."},
+    {"muir.schema.registry.enable", BOOLEAN, "false", any_value(), HIGH, read_only, honoured,
+     "Whether the listeners for clients also serve the HTTP API of a schema registry, and topics may ask for "
+     "validation. Set it on all brokers and controllers."},
+    {"muir.schema.registry.group.id", STRING, "schema-registry", any_value(), LOW, read_only, honoured,
+     "The group of another registry on the topic `_schemas`. Muir does not write schemas while it has members."},
+    {"muir.schema.registry.max.bytes", LONG, "268435456", between(1024, 1e12), LOW, read_only, honoured,
+     "The memory for the schemas of one registry. That of a tenant is also limited to a quarter of its "
+     "`max.state.bytes`."},
     {"muir.shards", INT, kNull, between(1, 1024), MEDIUM, read_only, honoured,
      "The number of threads that serve connections and partitions. Without a value it is one less than the processors "
      "that the process may use, at least one."},

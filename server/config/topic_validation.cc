@@ -5,6 +5,7 @@
 #include "server/config/config_text.h"
 #include "server/config/key_table.h"
 #include "server/config/key_values.h"
+#include "server/config/schema_keys.h"
 #include "server/config/tiered_retention.h"
 #include "server/config/topic_config.h"
 #include "server/config/topic_values.h"
@@ -12,9 +13,16 @@
 namespace muir::server {
 namespace {
 
-ConfigResult<> check_names(const ConfigMap& wanted) {
-  for (const auto& [name, value] : wanted)
-    if (find_topic_key(name) == nullptr) return invalid_config(fmt::format("Unknown topic config name: {}", name));
+ConfigResult<> check_names(const ConfigMap& wanted, const BrokerConfig& broker) {
+  for (const auto& [name, value] : wanted) {
+    const ConfigKey* const key = find_topic_key(name);
+    if (key == nullptr) return invalid_config(fmt::format("Unknown topic config name: {}", name));
+    if (!is_schema_topic_key(name)) continue;
+    if (!has_schema_registry(broker))
+      return invalid_config(
+          fmt::format("Unknown topic config name: {} needs muir.schema.registry.enable=true on all nodes", name));
+    if (const auto parsed = parse_value(*key, value); !parsed) return parsed.error();
+  }
   return {};
 }
 
@@ -71,7 +79,7 @@ ConfigResult<> validate_topic_configs(const ConfigMap& existing, const ConfigMap
     const auto stored = existing.find(entry.first);
     return stored != existing.end() && stored->second == entry.second;
   });
-  const auto names = check_names(changed);
+  const auto names = check_names(changed, broker);
   if (!names) return names;
   const auto values = KeyValues::parse(topic_keys(), topic_layers(wanted, broker));
   if (!values) return values.error();

@@ -3,6 +3,7 @@
 
 #include <boost/container/small_vector.hpp>
 
+#include "server/broker/registry/schema_validation.h"
 #include "server/broker/services/broker_services.h"
 #include "server/errors/api_error.h"
 #include "server/errors/handler_errc.h"
@@ -184,6 +185,16 @@ std::vector<Write*> without_error(Produce& produce) {
     }
   }
   return writes;
+}
+
+Task<void> validate_all(RequestContext& ctx, Produce& produce) {
+  SchemaValidation validation(ctx);
+  for (Write* write : without_error(produce)) {
+    const ValidationRules* const rules = ctx.image().configs.validation_of(write->topic->name.name);
+    if (rules != nullptr)
+      write->error = co_await validation.check(*write->topic, *rules, write->queued.append.records,
+                                               write->queued.result.rejection);
+  }
 }
 
 Task<void> look_for_producer(Result<std::shared_ptr<Partition>> partition, Write& write) {
@@ -494,6 +505,7 @@ Task<Result<PendingResponse>> begin_produce(RequestContext& ctx, ByteView body) 
     co_return finish(ctx, std::move(produce));
   }
   co_await admit_all(ctx, *produce);
+  if (ctx.image().configs.has_validation()) co_await validate_all(ctx, *produce);
   if (tenant != nullptr) co_await admit_tenant(ctx, *ctx.session().tenant, *produce);
   if (is_in_transaction) {
     co_await verify_transaction(ctx, *produce);

@@ -22,12 +22,18 @@ Result<> ConfigurationsImage::apply(const wire::ConfigRecord& record, MetadataCh
     if (at != configs.end()) configs.erase(at);
     if (configs.empty()) configs_.erase(resource);
   }
+  if (resource.type == ConfigResourceType::TOPIC && is_schema_topic_key(record.name)) {
+    const ValidationRules rules = ValidationRules::of(of(resource));
+    validated_.erase(resource.name);
+    if (rules.key.checks_id || rules.value.checks_id) validated_.set(resource.name, rules);
+  }
   changes.configs.insert(resource);
   return ok();
 }
 
 void ConfigurationsImage::topic_removed(const StoredTopic& topic, MetadataChanges& changes) {
   const ConfigResource resource{ConfigResourceType::TOPIC, topic.name};
+  validated_.erase(topic.name);
   if (configs_.erase(resource)) changes.configs.insert(resource);
 }
 

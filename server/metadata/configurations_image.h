@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "server/config/schema_keys.h"
 #include "server/metadata/bucket_map.h"
 #include "server/metadata/config_resource.h"
 #include "server/metadata/topic_name.h"
@@ -25,6 +26,10 @@ class ConfigurationsImage {
 
   const BucketMap<ConfigResource, Cow<DynamicConfigs>>& all() const { return configs_; }
 
+  // Returns null unless the records of the topic are checked against schemas.
+  const ValidationRules* validation_of(std::string_view topic) const { return validated_.find(topic); }
+  bool has_validation() const { return !validated_.empty(); }
+
   // A null value deletes the key.  Fails with MetadataErrc::invalid_value for a resource type that does not exist.
   Result<> apply(const wire::ConfigRecord& record, MetadataChanges& changes);
 
@@ -35,6 +40,7 @@ class ConfigurationsImage {
 
  private:
   BucketMap<ConfigResource, Cow<DynamicConfigs>> configs_;
+  BucketMap<std::string, ValidationRules> validated_;
 };
 
 }  // namespace muir::server

@@ -7,6 +7,7 @@ namespace muir::server {
 inline const StoredTopic kOffsetsTopic{"__consumer_offsets"};
 inline const StoredTopic kTransactionStateTopic{"__transaction_state"};
 inline const StoredTopic kTenantsTopic{"__muir_tenants"};  // An ordinary topic for Kafka.
+inline constexpr const char* kSchemasTopic = "_schemas";   // Each tenant has its own, which is an ordinary topic.
 
 // Returns whether only Kafka itself writes to the topic; clients may read it.
 inline bool is_internal_topic(StoredTopicView topic) {

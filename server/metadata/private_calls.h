@@ -32,7 +32,8 @@ struct PrivateCall {
     driver,
     change,
     undo,
-    kept_logs
+    kept_logs,
+    registry
   };
 
   Carrier carrier{};

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "server/metadata/internal_topics.h"
 #include "server/metadata/link_resources.h"
 
 namespace muir::server {
@@ -64,6 +65,15 @@ std::optional<std::string> protection_of(const MetadataImage& image, std::string
   if (prefix.empty() || (match_in(prefix, false).empty() && match_in("", false).empty())) return std::nullopt;
   return "The operator protects the topic. `muir topic protected` lists the patterns, and `muir topic unprotect` "
          "removes one.";
+}
+
+bool has_protections_of_users(const MetadataImage& image, const std::string& prefix) {
+  const std::size_t automatic = image.configs.of(protections_resource(prefix, true)).count(prefix + kSchemasTopic);
+  if (protections_with_prefix(image, prefix).size() > automatic) return true;
+  for (const TopicImage* const topic : topics_with_prefix(image, prefix))
+    for (const auto& [pattern, user] : image.configs.of(protections_resource("", false)))
+      if (matches_wildcards(pattern, topic->name.name)) return true;
+  return false;
 }
 
 }  // namespace muir::server

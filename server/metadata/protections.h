@@ -26,4 +26,8 @@ std::vector<std::pair<std::string, std::string>> protections_with_prefix(const M
 // Returns why the topic cannot be deleted, and the remedy.
 std::optional<std::string> protection_of(const MetadataImage& image, std::string_view topic);
 
+// Returns whether a tenant or one of its topics is protected.  The protection that its schema registry adds does not
+// count.
+bool has_protections_of_users(const MetadataImage& image, const std::string& prefix);
+
 }  // namespace muir::server

@@ -12,6 +12,7 @@
 #include "server/net/vanished_peer.h"
 #include "server/replica/fetching/fetch_cancellation.h"
 #include "server/request/client_proof.h"
+#include "server/request/http_session.h"
 #include "server/request/login/sasl_session.h"
 #include "server/request/proxy_session.h"
 #include "server/request/tenant_field.h"
@@ -80,7 +81,10 @@ Connection::Connection(const BeginRequest& begin_request, Session session, std::
       request_memory_(memory.requests),
       frames_(*transport_, memory.pool, memory.requests, memory.requests.account_of(account_name(session_)),
               session_.is_authenticated ? limits.frame_bytes_max : limits.unauthenticated_frame_bytes_max),
-      answers_(*transport_, memory.answers) {}
+      answers_(*transport_, memory.answers) {
+  if (limits.http != nullptr && !session_.is_controller_listener && !(session_.sasl && session_.sasl->principal()))
+    frames_.look_for_http();
+}
 
 void Connection::close(Error why) {
   if (!why_closed_) why_closed_ = why;
@@ -257,6 +261,11 @@ Task<Result<>> Connection::serve_requests() {
     is_reading_ = true;
     auto frame = co_await frames_.next();
     is_reading_ = false;
+    if (!frame && frames_.has_found_http()) {
+      session_.http = limits_.http->open();
+      frames_.use_http(*session_.http);
+      continue;
+    }
     if (!frame) co_return read_failed(frame.error());
     note_activity();
     const bool was_known = is_known(session_);
@@ -277,7 +286,7 @@ Task<Result<>> Connection::serve_requests() {
 
 // Called when the next request has arrived, and before it is read.
 bool Connection::wants_to_move() {
-  if (moves_ == nullptr || frames_.pending() > 0) return false;
+  if (moves_ == nullptr || frames_.pending() > 0 || session_.http) return false;
   const auto destination = moves_->choose(session_.affinity);
   if (!destination || !may_move()) return false;
   destination_ = static_cast<std::uint16_t>(*destination);

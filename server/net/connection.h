@@ -18,6 +18,7 @@ namespace muir::server {
 
 class AccessWatch;
 class ConnectionMoves;
+class HttpService;
 class TenantAdmission;
 struct PassedConnection;
 
@@ -43,6 +44,7 @@ class Connection final : public boost::intrusive::list_base_hook<>, private Time
     std::chrono::milliseconds authentication_max{};     // Time to authenticate; zero: no limit.
     std::chrono::milliseconds request_progress_max{};   // MinTransferRate for sending a request; zero: no limit.
     std::chrono::milliseconds response_progress_max{};  // MinTransferRate for reading a response; zero: no limit.
+    const HttpService* http = nullptr;                  // Null unless clients may speak HTTP.
   };
 
   // The memory that the connections of a shard share; outlives them.

@@ -6,6 +6,7 @@
 #include "server/net/handover.h"
 #include "server/net/pipeline.h"
 #include "server/net/shard_connections.h"
+#include "server/request/http_session.h"
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
 #include "server/runtime/metrics/shard_metrics.h"
@@ -40,7 +41,9 @@ ConnectionRunner::ConnectionRunner(Services& services, const std::vector<Shard*>
         return begin_request(services, session, std::move(frame), &homes);
       }),
       choose_tenant_([&services](Session& session) { choose_tenant(services, session); }),
-      moves_(data_shards) {}
+      moves_(data_shards) {
+  if (services.has<HttpService>()) limits_.http = &services.get<HttpService>();
+}
 
 void ConnectionRunner::start(ShardConnections& home, Session session, std::unique_ptr<Transport> transport,
                              const PassedConnection* passed) {

@@ -43,7 +43,7 @@ class ConnectionRunner {
 
   Services& services_;
   const Homes& homes_;
-  const Connection::Limits limits_;
+  Connection::Limits limits_;
   const TenantAdmission& admission_;
   const Ended ended_;
   const BeginRequest begin_request_;

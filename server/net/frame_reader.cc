@@ -1,8 +1,10 @@
 #include "server/net/frame_reader.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstring>
 
+#include "server/request/http_session.h"
 #include "server/runtime/yield_to_loop.h"
 #include "server/transport/errc.h"
 
@@ -25,14 +27,26 @@ constexpr std::size_t kReadBytesWhenShort = 16 * 1024;
 
 }  // namespace
 
+bool FrameReader::has_found_http() const {
+  constexpr std::string_view kMethods[] = {"GET ", "POST", "PUT ", "DELE", "HEAD", "OPTI", "PATC"};
+  return looks_for_http_ && http_ == nullptr &&
+         std::ranges::count(kMethods, as_text(unread()).substr(0, kSizeBytes)) > 0;
+}
+
 // Returns whether a complete frame has arrived.  Reads the frame's size as soon as four bytes have arrived.
 Result<bool> FrameReader::measure() {
+  if (http_ != nullptr) {
+    const std::size_t size = http_->receive(unread(), frame_bytes_max_);
+    wanted_ = size > 0 ? size : std::bit_ceil(pending() + 1);
+    return size > 0;
+  }
   wanted_ = kSizeBytes;
   if (pending() < kSizeBytes) return false;
   declared_size_ = load_big_endian<std::int32_t>(memory_.data() + begin_);
-  if (declared_size_ < 0 || static_cast<std::size_t>(declared_size_) > frame_bytes_max_) {
+  if (declared_size_ < 0 || static_cast<std::size_t>(declared_size_) > frame_bytes_max_ || has_found_http()) {
     return NetErrc::frame_size_invalid;
   }
+  looks_for_http_ = false;
   wanted_ = kSizeBytes + static_cast<std::size_t>(declared_size_);
   return pending() >= wanted_;
 }
@@ -153,7 +167,7 @@ Task<Result<Frame>> FrameReader::next() {
     if (!whole) co_return whole.error();
     if (*whole) {
       Frame frame{memory_,
-                  {memory_.data() + begin_ + kSizeBytes, wanted_ - kSizeBytes},
+                  http_ == nullptr ? ByteView(memory_.data() + begin_ + kSizeBytes, wanted_ - kSizeBytes) : ByteView(),
                   lease_.split(static_cast<std::int64_t>(wanted_))};
       begin_ += wanted_;
       expected_ = wanted_ > kReadAloneBytes && budget_.has_plenty() ? wanted_ : 0;

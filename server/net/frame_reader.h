@@ -11,6 +11,8 @@
 
 namespace muir::server {
 
+class HttpSession;
+
 // One received request: the bytes after its four-byte size, and the memory that holds them.
 struct Frame {
   BufferRef memory;
@@ -69,6 +71,13 @@ class FrameReader {
   void set_frame_bytes_max(std::size_t bytes) { frame_bytes_max_ = bytes; }
   void set_account(RequestMemory::AccountRef account) { account_ = std::move(account); }
 
+  // With this, next() fails with frame_size_invalid if the first bytes are those of an HTTP method.
+  void look_for_http() { looks_for_http_ = true; }
+  bool has_found_http() const;
+
+  // From now on `http`, which outlives the reader, decides where a frame ends.  Frames have no views then.
+  void use_http(HttpSession& http) { http_ = &http; }
+
   // The last declared frame size, for the log line about an invalid size.
   std::int32_t declared_size() const { return declared_size_; }
 
@@ -89,6 +98,7 @@ class FrameReader {
   RequestMemory::Lease lease_;              // For the bytes that belong to no complete frame yet.
   RequestMemory::Wait* waiting_ = nullptr;  // Null unless the reader waits for memory.
   std::uint64_t turns_ = 1;
+  HttpSession* http_ = nullptr;
   std::size_t frame_bytes_max_;
   BufferRef memory_;
   std::size_t begin_ = 0;  // Bytes [begin_, end_) of memory_ have arrived and belong to no frame yet.
@@ -99,6 +109,7 @@ class FrameReader {
   bool has_read_all_ = false;  // The last read returned less than it had room for: another read would return nothing.
   bool is_news_ = false;       // The transport is known to be readable.
   bool is_closed_ = false;
+  bool looks_for_http_ = false;
 };
 
 }  // namespace muir::server

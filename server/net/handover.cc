@@ -41,7 +41,7 @@ bool restore_proof(Services& services, const PassedConnection& passed, Session& 
 }  // namespace
 
 std::optional<PassedConnection> PassedConnection::of(const Session& session) {
-  if (speaks_tls(session.security_protocol) || session.is_closed) return std::nullopt;
+  if (speaks_tls(session.security_protocol) || session.is_closed || session.http) return std::nullopt;
   if (session.tenancy != nullptr && session.tenancy->delegated_from) return std::nullopt;
   // The next process could not tell whether the tenant still has the issuer that has verified the token.
   if (session.tenancy != nullptr && !session.tenancy->issuer_id.value_or("").empty()) return std::nullopt;

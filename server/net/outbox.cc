@@ -71,6 +71,7 @@ const storage::FileSlice& Outbox::Outgoing::slice(std::size_t external) const {
 
 void Outbox::push(EncodedResponse answer) {
   if (answers_.empty()) bytes_sent_ = work_done_ = 0;
+  if (!answer.has_size) cursor_.memory = kSizeBytes;  // HTTP has one response at a time.
   auto outgoing = std::make_unique<Outgoing>(std::move(answer));
   store_big_endian(outgoing->size.data(), static_cast<std::int32_t>(outgoing->answer.writer.size()));
   memory_bytes_ += outgoing->memory_bytes() + memory_of(outgoing->answer.slices);

@@ -7,6 +7,7 @@
 #include "server/metadata/metadata_cache.h"
 #include "server/request/client_proof.h"
 #include "server/request/enveloped_session.h"
+#include "server/request/http_session.h"
 #include "server/request/login/sasl_authentication.h"
 #include "server/request/login/sasl_session.h"
 #include "server/request/proxy_session.h"
@@ -156,6 +157,15 @@ Task<Result<EncodedResponse>> respond_to_raw_token(std::unique_ptr<Request> requ
   co_return response;
 }
 
+Task<Result<EncodedResponse>> respond_by_http(std::unique_ptr<Request> request) {
+  const std::string text = co_await request->context.session().http->respond(request->context);
+  EncodedResponse response;
+  response.is_silent = text.empty();
+  response.has_size = false;
+  response.writer.write_view(as_bytes(text));
+  co_return response;
+}
+
 // The same in a proxy that passes credentials through.
 Task<Result<EncodedResponse>> pass_raw_token(std::unique_ptr<Request> request) {
   co_return co_await request->context.session().proxied->forward_raw_token(request->context, request->frame.bytes);
@@ -180,6 +190,8 @@ Admission admit(const ApiTable& apis, const Session& session, ByteView frame) {
 
 Task<Result<PendingResponse>> begin_request(Services& services, Session& session, Frame frame,
                                             const AllConnections* connections) {
+  if (session.http != nullptr)
+    co_return respond_by_http(std::make_unique<Request>(services, session, std::move(frame)));
   if (services.tenants != nullptr) {
     if (const std::string_view why = attend_tenant(services, session); !why.empty())
       co_return refuse_client(session, why);

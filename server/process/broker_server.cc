@@ -8,6 +8,7 @@
 
 #include "server/broker/deletions/undeletion.h"
 #include "server/broker/links/links.h"
+#include "server/broker/registry/registries.h"
 #include "server/broker/tenants/upload_admission.h"
 #include "server/broker/tiering/tiering.h"
 #include "server/config/tiering/tiered_store.h"
@@ -133,6 +134,8 @@ void BrokerServer::open_links(const Services& services) {
   links_ = std::make_unique<Links>(services, make_dialer(*shared_.shards.front(), "links"));
   services_.links = links_.get();
   connect_deletions(services, services_);
+  registries_ = std::make_unique<Registries>(services, make_dialer(*shared_.shards.front(), "schemas"));
+  services_.registries = registries_.get();
   shared_.publisher.subscribe(*links_);
 }
 
@@ -332,6 +335,7 @@ Task<void> BrokerServer::hand_over() {
 Task<void> BrokerServer::stop_coordinators() {
   lease_.stop();
   links_->stop();
+  registries_->stop();
   if (tiering_) tiering_->stop();
   co_await share_delivery_->stop();
   co_await transactions_.stop_serving();
@@ -347,6 +351,7 @@ Task<void> BrokerServer::stop() {
   log_reporter_.stop();
   co_await scrubber_.stop();
   co_await links_->close();
+  co_await registries_->close();
   co_await stalls_->stop();
   co_await topic_creation_.close();
   shared_.publisher.stop();

@@ -37,6 +37,7 @@ class SegmentStore;
 namespace muir::server {
 
 class OwnedStore;
+class Registries;
 class ShareDelivery;
 class SharedKeys;
 class StallWatch;
@@ -55,7 +56,8 @@ class BrokerServer {
   // Sets up tiered storage, if it is enabled.  Called before the shards run.  `services` outlives their tasks.
   ConfigResult<> open_tiering(const Services& services);
 
-  // Sets up links to other clusters.  Called as open_tiering(), once all other parts have subscribed to the metadata.
+  // Sets up links to other clusters, and the schema registries.  Called as open_tiering(), once all other parts have
+  // subscribed to the metadata.
   void open_links(const Services& services);
 
   // Limits the open files of logs to half of the process's file descriptors.  Blocks; called once the shards run.
@@ -128,6 +130,7 @@ class BrokerServer {
   SharedKeys* shared_keys_ = nullptr;
   std::unique_ptr<Tiering> tiering_;
   std::unique_ptr<Links> links_;
+  std::unique_ptr<Registries> registries_;
   BrokerServices services_;
   bool has_loaded_ = false;  // True once the logs are loaded.
 };

@@ -10,6 +10,7 @@
 #include "server/client/balancer/automatic_balancer.h"
 #include "server/config/delegation_token_config.h"
 #include "server/config/ineffective_keys.h"
+#include "server/config/schema_keys.h"
 #include "server/handlers/all_apis.h"
 #include "server/handlers/telemetry/telemetry_apis.h"
 #include "server/kraft/quorum/snapshot_writer.h"
@@ -147,6 +148,7 @@ ConfigResult<> Node::open() {
     if (!tenants) return tenants.error();
     tenants_ = std::move(*tenants);
     broker_->open_links(*services_);
+    if (has_schema_registry(config)) services_->groups.add<HttpService>(registry_http_);
   }
   if (controller_ && config.muir_fast_failure_detection) {
     dead_brokers_.emplace(shared_, controller_->service());

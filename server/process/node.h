@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "server/admin/registry/registry_http.h"
 #include "server/kraft/channel/controller_channel.h"
 #include "server/kraft/channel/node_services.h"
 #include "server/metadata/dynamic_broker_config.h"
@@ -98,6 +99,7 @@ class Node {
   const std::unique_ptr<ClientTelemetry> telemetry_;  // Null unless clients may push their metrics.
   const ApiTable apis_;
   std::unique_ptr<RemoteAuthorizer> remote_authorizer_;  // Null unless OPA or Keycloak decides.
+  RegistryHttp registry_http_;
   std::optional<NodeServices> node_services_;
   std::unique_ptr<Services> services_;
   std::unique_ptr<BrokerTenants> tenants_;                 // Null unless the node is a broker with tenants.

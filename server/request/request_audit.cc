@@ -123,4 +123,16 @@ void audit_staff_read(RequestContext& ctx, std::string_view stored) {
     ctx.services().audit.staff_read(actor_of(ctx), *owner, owner->to_client(stored));
 }
 
+void audit_schema_change(RequestContext& ctx, std::string_view method, std::string_view target, int status) {
+  const bool is_made = status == 200;
+  const std::string outcome = is_made ? "NONE" : "HTTP_" + std::to_string(status);
+  ctx.services().audit.changed(actor_of(ctx),
+                               {.request = method,
+                                .type = "SchemaRegistry",
+                                .name = target,
+                                .outcome = outcome,
+                                .owner = ctx.session().tenant,
+                                .line_class = is_made ? AuditChange::Class::made : AuditChange::Class::refused});
+}
+
 }  // namespace muir::server

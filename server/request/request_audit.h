@@ -17,6 +17,9 @@ PendingResponse audit_changes(RequestContext& ctx, ByteView body, PendingRespons
 // Logs a topic that is created because a request names it.  `is_created` is false if nobody waits for the outcome.
 void audit_topic_on_demand(RequestContext& ctx, std::string_view stored, bool is_created);
 
+// Logs a change of the client's schema registry.
+void audit_schema_change(RequestContext& ctx, std::string_view method, std::string_view target, int status);
+
 // Returns whether the client is one of the operator, in a process that has tenants.
 bool is_staff(RequestContext& ctx);
 

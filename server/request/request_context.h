@@ -46,6 +46,7 @@ struct EncodedResponse {
   wire::Writer writer;
   std::vector<storage::FileSlice> slices;  // Indexed by the tokens of writer.externals().
   bool is_silent = false;                  // No response is sent: a Produce with acks=0.
+  bool has_size = true;                    // An HTTP response has none.
   ResponseTiming timing;
 };
 

@@ -22,6 +22,7 @@ struct ClientProof;
 class ClientThrottle;
 class FetchCancellation;
 struct FetchVerdicts;
+class HttpSession;
 class ProxySession;
 class SaslSession;
 class Tenant;
@@ -40,6 +41,7 @@ struct Session {
   std::shared_ptr<TenantSession> tenancy;  // Null before the first request, and on a listener of the operator.
   const Tenant* tenant = nullptr;          // Owned by `tenancy`, replaced between requests.  Null: stored names.
   std::shared_ptr<ProxySession> proxied;   // The connections to upstream brokers; null except in a proxy.
+  std::shared_ptr<HttpSession> http;       // Null unless the client speaks HTTP.
   std::string client_host;
   std::uint16_t client_port = 0;
   std::shared_ptr<const auth::AccessToken> access_token;  // Null unless one of Strimzi's OAuth handlers accepted it.

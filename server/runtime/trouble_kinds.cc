@@ -46,6 +46,8 @@ constexpr TroubleKind kTroubleKinds[] = {
      "Remove the cause that the message names.", seconds{10}, seconds{60}},
     {Job::revocation_list, "revocation-list", "A listener may accept certificates that were revoked recently.",
      "Put a current list of each CA into the file of muir.ssl.crl.location."},
+    {Job::schema_registry, "schema-registry", "Schemas cannot be read or registered, or they may expire.",
+     "Do what the message says about the topic _schemas.", std::chrono::seconds{10}},
     {Job::tenant_address, "tenant-address", "Clients of a tenant cannot connect to some or all brokers.",
      "Give the tenant the certificate or the setting that the message names."},
     {Job::tenants, "tenants",

@@ -27,6 +27,7 @@ enum class Job : std::uint8_t {
   proxy_tenant,
   replication,
   revocation_list,
+  schema_registry,
   tenant_address,
   tenants,
   tiered_deletion,

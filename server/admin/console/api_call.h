@@ -40,6 +40,10 @@ std::span<const ApiRoute> message_routes();
 std::span<const ApiRoute> access_routes();  // Users, ACLs and quotas.
 std::span<const ApiRoute> tenant_routes();
 std::span<const ApiRoute> link_routes();
+std::span<const ApiRoute> schema_routes();
+
+// Returns the registry of the console's settings, or else that of its cluster.
+std::shared_ptr<SchemaRegistry> registry_of(const ApiCall& call);
 
 using operations::operation_error;
 

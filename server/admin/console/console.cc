@@ -216,7 +216,8 @@ HttpResponse handle_api(const ConsoleSettings& settings, const HttpRequest& requ
     return error_response(kForbidden, "Only the operator manages " + path.front() + ".");
   const std::string_view method = is_read(request) ? "GET" : std::string_view(request.method);
   std::vector<std::string> allowed;
-  for (const auto& routes : {cluster_routes(), message_routes(), access_routes(), tenant_routes(), link_routes()}) {
+  for (const auto& routes :
+       {cluster_routes(), message_routes(), access_routes(), tenant_routes(), link_routes(), schema_routes()}) {
     for (const ApiRoute& route : routes) {
       auto name = match(route.path, path);
       if (!name) continue;

@@ -42,6 +42,14 @@ OffsetChoice read_choice(ApiArguments& arguments, std::string_view name, const s
   return {};
 }
 
+RecordDecoder::Choice read_decoder(ApiArguments& arguments, std::string_view name) {
+  const auto* const found = std::ranges::find(RecordDecoder::kChoices, arguments.text(name).value_or("auto"));
+  if (found != std::end(RecordDecoder::kChoices))
+    return static_cast<RecordDecoder::Choice>(found - RecordDecoder::kChoices);
+  arguments.reject(name, "must be auto, none, integer, float or uuid");
+  return {};
+}
+
 FilterOptions read_filter_options(ApiArguments& arguments) {
   const std::string letter_case = arguments.text("case").value_or("match");
   if (letter_case != "match" && letter_case != "ignore") arguments.reject("case", "must be match or ignore");
@@ -57,6 +65,8 @@ FilterOptions read_filter_options(ApiArguments& arguments) {
 
 MessageQuery MessageQuery::read(ApiArguments& arguments) {
   MessageQuery query{.partition = read_partition(arguments), .filter = read_filter_options(arguments)};
+  query.key_decoder = read_decoder(arguments, "key_decoder");
+  query.value_decoder = read_decoder(arguments, "value_decoder");
   query.from.cursor = read_cursor(arguments, "cursor");
   query.until.cursor = read_cursor(arguments, "end_cursor");
   const bool is_search = !query.filter.is_empty();

@@ -18,6 +18,7 @@ struct MessageQuery {
   bool takes_newest = false;
   PageLimits limits;
   FilterOptions filter;
+  RecordDecoder::Choice key_decoder{}, value_decoder{};
 
   static MessageQuery read(ApiArguments& arguments);
 };

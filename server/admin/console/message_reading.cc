@@ -31,7 +31,7 @@ class MessageReading {
       : topic_(call.name),
         query_(query),
         reader_(call.cluster, call.name),
-        decoder_(call.name, call.settings.registry),
+        decoder_(call.name, registry_of(call), query.key_decoder, query.value_decoder),
         page_(query.limits, decoder_) {}
 
   operations::JsonResult run(RecordFilter& filter) {

@@ -1,11 +1,16 @@
 #include <deque>
 
+#include <boost/json/serialize.hpp>
+#include <fmt/core.h>
+
 #include "server/admin/console/api_call.h"
 #include "server/admin/console/message_query.h"
 #include "server/admin/console/message_reading.h"
 #include "server/client/records/record_sender.h"
+#include "server/client/schemas/record_encoder.h"
 #include "wire/base/clock.h"
 #include "wire/codec/base64.h"
+#include "wire/codec/json_members.h"
 
 namespace muir::server::console {
 namespace {
@@ -25,7 +30,8 @@ OperationResult<TopicClient> connect_to_topic(ApiCall& call, std::optional<std::
 // The record in the body of a request.  Its views refer to this object and to the arguments.
 class RequestedRecord {
  public:
-  explicit RequestedRecord(ApiArguments& arguments) : arguments_(arguments) {
+  explicit RequestedRecord(ApiCall& call) : call_(call), arguments_(call.arguments) {
+    ApiArguments& arguments = call.arguments;
     record_.timestamp = system_clock().wall_ms();
     record_.key = bytes_of("key", arguments.find("key"));
     record_.value = bytes_of("value", arguments.find("value"));
@@ -40,10 +46,25 @@ class RequestedRecord {
   wire::NullableBytes bytes_of(std::string_view name, const json::value* data) {
     if (data == nullptr || data->is_null()) return std::nullopt;
     if (data->is_string()) return as_bytes(data->get_string());
+    if ((name == "key" || name == "value") && json_members::find(*data, "json") != nullptr)
+      return by_schema(name, *data);
     const json::value* encoded = data->is_object() ? data->get_object().if_contains("base64") : nullptr;
     if (encoded != nullptr && encoded->is_string())
       if (auto bytes = wire::from_base64(encoded->get_string())) return decoded_.emplace_back(std::move(*bytes));
     arguments_.reject(name, R"(must be a string, null or {"base64": TEXT})");
+    return std::nullopt;
+  }
+
+  wire::NullableBytes by_schema(std::string_view name, const json::value& data) {
+    const json::value* const named = json_members::find(data, "schema");
+    const std::string schema = named == nullptr     ? "latest"
+                               : named->is_string() ? std::string(named->get_string())
+                                                    : json::serialize(*named);
+    const auto encoder = RecordEncoder::open(*registry_of(call_), schema, fmt::format("{}-{}", call_.name, name));
+    const auto bytes = encoder ? encoder->encode(json_members::text(data, "json"), json_members::text(data, "message"))
+                               : client_error("has no schema: " + encoder.error().message);
+    if (bytes) return decoded_.emplace_back(as_bytes(*bytes).begin(), as_bytes(*bytes).end());
+    arguments_.reject(name, data.at("json").is_string() ? bytes.error().message : "needs its JSON as a string");
     return std::nullopt;
   }
 
@@ -58,6 +79,7 @@ class RequestedRecord {
     return true;
   }
 
+  ApiCall& call_;
   ApiArguments& arguments_;
   std::deque<OwnedBytes> decoded_;
   std::vector<wire::RecordHeader> headers_;
@@ -74,7 +96,7 @@ std::optional<std::int32_t> any_partition(const TopicClient& topic, std::int64_t
 }
 
 JsonResult produce(ApiCall& call) {
-  const RequestedRecord requested(call.arguments);
+  const RequestedRecord requested(call);
   // An empty body must not write a record.
   if (!requested.record().key && !requested.record().value) call.arguments.reject("key or value", "is required");
   auto partition = read_partition(call.arguments);

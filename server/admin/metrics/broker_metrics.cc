@@ -229,6 +229,11 @@ void write_topic_traffic(Exposition& out, const TopicTraffic& topics, const Topi
   by_topic("totalshareacknowledgementrequests", "Partitions in acknowledgements of share groups.", acknowledgements);
   by_topic("failedshareacknowledgementrequests", "Partitions whose acknowledgements were refused.",
            failed_acknowledgements);
+  auto& violations =
+      out.counter("muir_schema_violations_total", "Records that have failed the validation of their topic.");
+  if (total != nullptr) violations.add({}, (*total)[schema_violations]);
+  for (const auto& [topic, counts] : topics)
+    if ((*counts)[schema_violations] > 0) violations.add({{"topic", topic}}, (*counts)[schema_violations]);
 }
 
 void write_partition_metrics(Exposition& out, const Partitions& partitions, bool with_sizes) {

@@ -18,6 +18,7 @@ namespace muir::server {
 class KeyStatuses;
 class Links;
 class MetadataLease;
+class Registries;
 class Tiering;
 
 // The parts of a broker that its handlers call.  They outlive every connection; each says on which shard it may be
@@ -39,6 +40,7 @@ struct BrokerServices {
   Tiering* tiering = nullptr;                   // Null without tiered storage.  Owner: the first shard.
   Links* links = nullptr;                       // Owner: the first shard.
   MetadataLease* lease = nullptr;               // Any shard may use it.
+  Registries* registries = nullptr;             // The same.
 };
 
 }  // namespace muir::server

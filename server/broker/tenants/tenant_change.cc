@@ -73,12 +73,7 @@ ConfigResult<> check_deletion(const TenantSettings& wanted, const std::string& p
     return invalid_request("A period of grace needs this release of Muir on all brokers");
   if (const auto link = unfinished_link_into(cluster, prefix))
     return invalid_request(fmt::format("The link {} copies into this tenant. Delete the link first", *link));
-  const auto is_protected = [&](const TopicImage* topic) {
-    return protection_of(cluster, topic->name.name).has_value();
-  };
-  if (protections_with_prefix(cluster, prefix).empty() &&
-      std::ranges::none_of(topics_with_prefix(cluster, prefix), is_protected))
-    return {};
+  if (!has_protections_of_users(cluster, prefix)) return {};
   return ConfigError{ConfigError::Kind::policy_violation,
                      fmt::format("The tenant {} or one of its topics is protected. `muir topic protected` lists the "
                                  "patterns, and `muir topic unprotect` removes one",

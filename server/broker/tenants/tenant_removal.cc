@@ -9,6 +9,8 @@
 #include "server/kraft/channel/controller_channel.h"
 #include "server/kraft/channel/deletion_changes.h"
 #include "server/metadata/deletions.h"
+#include "server/metadata/internal_topics.h"
+#include "server/metadata/protections.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/tenancy/tenant/owned_topics.h"
@@ -146,6 +148,12 @@ Task<void> sweep_log_dirs(LogManager& logs, Pool& pool, std::string prefix, Usag
 }
 
 Task<void> remove_from_metadata(ControllerChannel& controller, MetadataImagePtr image, std::string prefix) {
+  if (image->configs.of(protections_resource(prefix, true)).contains(prefix + kSchemasTopic)) {
+    DeletionChange change;
+    change.protections[prefix + kSchemasTopic] = false;
+    const auto changed = co_await change_deletions(controller, std::move(change));
+    if (!changed) note_failure("schemas", changed.error().message);
+  }
   co_await delete_topics(controller, *image, prefix);
   co_await delete_group_configs(controller, *image, prefix);
   DeletionChange purge;

@@ -158,6 +158,7 @@ template Option Command::add(const std::string&, std::int16_t&, const std::strin
 template Option Command::add(const std::string&, std::int32_t&, const std::string&) const;
 template Option Command::add(const std::string&, std::optional<std::int32_t>&, const std::string&) const;
 template Option Command::add(const std::string&, std::int64_t&, const std::string&) const;
+template Option Command::add(const std::string&, std::optional<std::int64_t>&, const std::string&) const;
 template Option Command::add(const std::string&, std::uint64_t&, const std::string&) const;
 template Option Command::add(const std::string&, double&, const std::string&) const;
 

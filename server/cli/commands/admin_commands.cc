@@ -6,6 +6,7 @@
 #include "server/cli/commands/deletion_verbs.h"
 #include "server/cli/commands/group_verbs.h"
 #include "server/cli/commands/node_verbs.h"
+#include "server/cli/commands/schema_verbs.h"
 #include "server/cli/commands/topic_verbs.h"
 
 namespace muir::server {
@@ -29,6 +30,7 @@ AdminCommands::AdminCommands(const Command& program, const Command& config, cons
   add_topic_verbs(*verbs_, topic);
   add_deletion_verbs(*verbs_, topic);
   add_group_verbs(*verbs_, add_subject(program, "group", "Manage consumer, share and streams groups"));
+  add_schema_verbs(*verbs_, add_subject(program, "schema", "Manage the schema registry"));
   add_user_verbs(*verbs_, add_subject(program, "user", "Manage SCRAM users"));
   add_connection_verbs(*verbs_, add_subject(program, "connection", "List and close the connections of clients"));
   add_quota_verbs(*verbs_, add_subject(program, "quota", "Manage the quotas of clients"));

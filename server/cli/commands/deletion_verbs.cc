@@ -80,15 +80,6 @@ JsonResult run_deletion_verb(operations::ClusterConnection& cluster, const std::
 
 }  // namespace
 
-std::optional<std::int64_t> parse_period(std::string_view text) {
-  constexpr std::pair<char, std::int64_t> kUnits[] = {{'s', 1'000}, {'m', 60'000}, {'h', 3'600'000}, {'d', 86'400'000}};
-  for (const auto& [unit, ms] : kUnits) {
-    const auto count = text.ends_with(unit) ? parse_java_integer<std::int32_t>(text.substr(0, text.size() - 1)) : 0;
-    if (count > 0) return *count * ms;
-  }
-  return std::nullopt;
-}
-
 void add_deletion_verbs(Verbs& verbs, const Command& topic) {
   const auto options = std::make_shared<DeletionOptions>();
   const auto add = [&](Verb verb) {

@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "server/cli/target/time_option.h"
 #include "server/client/admin/groups.h"
-#include "server/client/admin/time_argument.h"
 #include "server/config/config_text.h"
 #include "wire/base/java_integer.h"
 
@@ -28,6 +28,7 @@ struct GroupOptions {
   bool is_to_latest = false;
   std::string offset;
   std::string time;
+  std::optional<std::int64_t> shift;
   bool is_dry_run = false;
   bool is_confirmed = false;
 };
@@ -48,7 +49,7 @@ OperationResult<> add_topic(const std::string& text, OffsetReset& reset) {
   return {};
 }
 
-JsonResult reset(ClusterConnection& cluster, const GroupOptions& options) {
+JsonResult reset(ClusterConnection& cluster, const GroupOptions& options, bool deletes = false) {
   OffsetReset reset{.group_id = options.group_id, .is_dry_run = !options.is_confirmed};
   for (const std::string& topic : options.topics)
     if (const auto added = add_topic(topic, reset); !added) return added.error();
@@ -59,13 +60,16 @@ JsonResult reset(ClusterConnection& cluster, const GroupOptions& options) {
     reset.target = OffsetReset::Target::offset;
     reset.value = *offset;
   } else if (!options.time.empty()) {
-    const auto time = parse_time(options.time);
-    if (!time) {
-      return invalid_argument(fmt::format(
-          "--to-time needs a time such as 2026-01-31T12:00:00Z, or milliseconds since 1970, not '{}'.", options.time));
-    }
+    const auto time = read_time_option(options.time);
+    if (!time)
+      return invalid_argument("--to-time needs a time such as " + kTimeForms + ", not '" + options.time + "'.");
     reset.target = OffsetReset::Target::time;
     reset.value = *time;
+  } else if (options.shift) {
+    reset.target = OffsetReset::Target::shift;
+    reset.value = *options.shift;
+  } else if (deletes) {
+    reset.target = OffsetReset::Target::none;
   } else if (options.is_to_latest) {
     reset.target = OffsetReset::Target::latest;
   } else if (!options.is_to_earliest) {
@@ -133,20 +137,28 @@ void show_reset(const json::value& result, Report& report) {
                           : fmt::format("Reset the offsets of the group {}.", cell_text(result.at("group_id"))));
 }
 
-void add_reset_options(const Command& command, GroupOptions& options) {
+void show_deleted_offsets(const json::value& result, Report& report) {
+  report.add_table(result.at("offsets"), {{"TOPIC", "topic"}, {"PARTITION", "partition"}, {"OFFSET", "old_offset"}});
+  report.add_sentence(result.at("is_dry_run").as_bool() ? "Nothing was changed. Add --yes to delete these offsets."
+                                                        : "Deleted these offsets.");
+}
+
+void add_partition_options(const Command& command, GroupOptions& options) {
   const Command partitions = command.add_group("Partitions", 1, 1);
   partitions.add("-t,--topic", options.topics, "NAME or NAME:PARTITION,...; may be repeated")
       .take_one_value()
       .not_empty();
   partitions.add_flag("--all-topics", options.has_all_topics, "All partitions for which the group has offsets");
+}
+
+void add_reset_options(const Command& command, GroupOptions& options) {
+  add_partition_options(command, options);
   const Command position = command.add_group("New position", 1, 1);
   position.add_flag("--to-earliest", options.is_to_earliest, "The first record");
   position.add_flag("--to-latest", options.is_to_latest, "The end");
   position.add("--to-offset", options.offset, "This offset, or the nearest one that a partition has").not_empty();
-  position
-      .add("--to-time", options.time,
-           "The first record from this time on: 2026-01-31T12:00:00Z, or milliseconds since 1970")
-      .not_empty();
+  position.add("--to-time", options.time, "The first record from this time on: " + kTimeForms).not_empty();
+  position.add("--shift-by", options.shift, "So many offsets later; earlier if it is negative");
   const Command mode = command.add_group("Mode", 0, 1);
   mode.add_flag("--dry-run", options.is_dry_run, "Only show the new offsets; this is the default");
   mode.add_flag("--execute", options.is_confirmed, "Change the offsets");
@@ -174,6 +186,13 @@ void add_group_verbs(Verbs& verbs, const Command& group) {
                                        [options](ClusterConnection& cluster) { return reset(cluster, *options); },
                                        show_reset, Verb::Effect::destructive});
   add_reset_options(command, *options);
+  const Command deletion =
+      add_with_id({"delete-offsets", "Delete the offsets of topics that a group does not read any more",
+                   "muir group delete-offsets billing --topic orders --yes",
+                   [options](ClusterConnection& cluster) { return reset(cluster, *options, true); },
+                   show_deleted_offsets, Verb::Effect::destructive, exit_code_of_preview});
+  add_partition_options(deletion, *options);
+  deletion.add_flag("--yes", options->is_confirmed, "Do it; without this, only say what would be deleted");
 }
 
 }  // namespace muir::server

@@ -57,6 +57,14 @@ Report::Cell Report::cell_of(const json::value& object, const Column& column) {
 
 void Report::add_sentence(std::string_view sentence) { add_rows({Row{Cell{escape_controls(sentence)}}}); }
 
+void Report::add_lines(std::string_view text) {
+  for (std::size_t end = 0; !text.empty(); text.remove_prefix(std::min(end + 1, text.size()))) {
+    end = std::min(text.find_first_of("\n\r\t"), text.size());
+    text_ += escape_controls(text.substr(0, end));
+    if (end == text.size() || text[end] != '\r') text_ += end == text.size() ? '\n' : text[end];
+  }
+}
+
 void Report::add_fields(const json::value& object, const std::vector<Column>& columns) {
   std::vector<Row> rows;
   rows.reserve(columns.size());

@@ -30,6 +30,7 @@ class Report {
 
   // Each of these adds a paragraph.
   void add_sentence(std::string_view sentence);
+  void add_lines(std::string_view text);
   void add_fields(const boost::json::value& object, const std::vector<Column>& columns);  // A line for each column.
   void add_table(const boost::json::value& objects, const std::vector<Column>& columns);  // A line for each object.
 

@@ -12,6 +12,7 @@
 #include "server/cli/target/cluster_target.h"
 #include "server/client/admin/tenant_client.h"
 #include "server/client/admin/tenants.h"
+#include "server/client/admin/time_argument.h"
 #include "server/config/config_text.h"
 #include "server/config/tenant_resource.h"
 #include "server/kraft/quorum/scram_argument.h"

@@ -5,9 +5,12 @@
 
 #include <fmt/format.h>
 
+#include "server/cli/target/time_option.h"
 #include "server/client/admin/cluster.h"
+#include "server/client/admin/record_deletion.h"
 #include "server/client/admin/topics.h"
 #include "server/client/tiering/tiered_usage.h"
+#include "wire/base/clock.h"
 
 namespace muir::server {
 namespace {
@@ -21,6 +24,11 @@ struct TopicOptions {
   std::vector<std::string> configs;
   bool includes_internal = false;
   bool is_confirmed = false;
+  bool may_exist = false;
+  std::optional<std::int32_t> partition;
+  std::optional<std::int64_t> before_offset;
+  std::string before_time;
+  bool has_all_records = false;
 };
 
 bool is_offline(const json::value& partition) { return partition.at("leader").is_null(); }
@@ -69,6 +77,8 @@ void show_topic(const json::value& result, Report& report) {
 }
 
 void show_created(const json::value& result, Report& report) {
+  if (result.as_object().contains("existed"))
+    return report.add_sentence(fmt::format("The topic {} exists, and was not changed.", cell_text(result.at("name"))));
   report.add_sentence(fmt::format("Created the topic {}: partitions {}, replication factor {}.",
                                   cell_text(result.at("name")), cell_text(result.at("partition_count")),
                                   cell_text(result.at("replication_factor"))));
@@ -87,7 +97,34 @@ JsonResult create(ClusterConnection& cluster, TopicOptions& options) {
   auto configs = parse_assignments(options.configs);
   if (!configs) return configs.error();
   options.topic.configs = std::move(*configs);
-  return create_topic(cluster, options.topic);
+  JsonResult created = create_topic(cluster, options.topic);
+  if (!options.may_exist || created.error().code != wire::ErrorCode::TOPIC_ALREADY_EXISTS) return created;
+  return json::object{{"name", options.topic.name}, {"existed", true}};
+}
+
+JsonResult remove_records(ClusterConnection& cluster, const TopicOptions& options) {
+  using Before = operations::RecordDeletion::Before;
+  operations::RecordDeletion deletion{
+      .topic = options.topic.name, .value = options.before_offset.value_or(0), .is_dry_run = !options.is_confirmed};
+  if (deletion.value < 0) return operations::invalid_argument("--before-offset needs a number from 0.");
+  if (options.partition) deletion.partitions.insert(*options.partition);
+  if (options.has_all_records) deletion.before = Before::end;
+  if (!options.before_time.empty()) {
+    const auto time = read_time_option(options.before_time);
+    if (!time) return operations::invalid_argument(time.error().message);
+    if (*time > system_clock().wall_ms())
+      return operations::invalid_argument("--before-time is in the future. To delete all records, give --all.");
+    deletion.before = Before::time;
+    deletion.value = *time;
+  }
+  return delete_records(cluster, deletion);
+}
+
+void show_deleted_records(const json::value& result, Report& report) {
+  report.add_table(result.at("offsets"),
+                   {{"PARTITION", "partition"}, {"OLD-START", "old_offset"}, {"NEW-START", "new_offset"}});
+  report.add_sentence(result.at("is_dry_run").as_bool() ? "Nothing was changed. Add --yes to delete the records."
+                                                        : "Deleted the records.");
 }
 
 JsonResult remove_topics(ClusterConnection& cluster, const TopicOptions& options) {
@@ -195,6 +232,18 @@ void add_topic_verbs(Verbs& verbs, const Command& topic) {
                "Replicas per partition; default: the cluster's");
   creation.add("-c,--config", options->configs, "KEY=VALUE, a setting of the topic; may be repeated").take_one_value();
 
+  creation.add_flag("--if-not-exists", options->may_exist, "Succeed without a change if the topic exists");
+  const Command trimming =
+      add_with_name({"delete-records", "Delete the oldest records of a topic",
+                     "muir topic delete-records orders --before-time 7d --yes",
+                     [options](ClusterConnection& cluster) { return remove_records(cluster, *options); },
+                     show_deleted_records, Verb::Effect::destructive, exit_code_of_preview});
+  trimming.add("-p,--partition", options->partition, "Only in this partition").not_empty();
+  trimming.add_flag("--yes", options->is_confirmed, "Do it; without this, only say what would be deleted");
+  const Command records = trimming.add_group("Records", 1, 1);
+  records.add("--before-offset", options->before_offset, "Those before this offset").not_empty();
+  records.add("--before-time", options->before_time, "Those before " + kTimeForms).not_empty();
+  records.add_flag("--all", options->has_all_records, "All");
   add_with_name({"delete", "Delete a topic with its records", "muir topic delete orders --yes",
                  [options](ClusterConnection& cluster) { return remove_topics(cluster, *options); },
                  show_deleted_topics, Verb::Effect::destructive})

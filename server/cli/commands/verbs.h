@@ -57,6 +57,11 @@ class Verbs {
   bool is_json_ = false;
 };
 
+// For a deletion that lacks --yes, and has only shown its effect.
+inline int exit_code_of_preview(const boost::json::value& result) {
+  return result.at("is_dry_run") == true ? Verbs::kInvalidArgument : Verbs::kDone;
+}
+
 // Parses arguments of the form KEY=VALUE.  Fails if a key is repeated.
 operations::OperationResult<std::map<std::string, std::string>> parse_assignments(
     const std::vector<std::string>& words);

@@ -8,7 +8,7 @@
 #include "server/cli/records/buffered_output.h"
 #include "server/cli/records/consumed_topics.h"
 #include "server/cli/records/record_printer.h"
-#include "server/client/admin/time_argument.h"
+#include "server/cli/target/time_option.h"
 
 namespace muir::server {
 namespace {
@@ -21,11 +21,6 @@ void stop_on_signals() {
   action.sa_handler = [](int) { is_interrupted = 1; };
   action.sa_flags = SA_RESTART | SA_RESETHAND;
   for (const int signal : {SIGINT, SIGTERM, SIGHUP}) ::sigaction(signal, &action, nullptr);
-}
-
-ClientResult<std::int64_t> time_of_bound(const std::string& text) {
-  if (const auto time = parse_time(text); time && *time >= 0) return *time;
-  return client_error(fmt::format("invalid time \"{}\": use milliseconds since 1970, or 2026-01-31T12:00:00Z", text));
 }
 
 }  // namespace
@@ -62,7 +57,7 @@ ConsumeCommand::ConsumeCommand(const Command& program)
       .add("-o,--offset", options.offsets,
            "Where to start: {beginning,end,stored,OFFSET,-COUNT,s@TIME}; default: beginning. Where to stop: e@TIME")
       .take_one_value();
-  command_.add("--since", options.since, "Start at this time: 2026-01-31T12:00:00Z, or milliseconds").not_empty();
+  command_.add("--since", options.since, "Start at this time: " + kTimeForms).not_empty();
   command_.add("--until", options.until, "Stop before this time, or at the end").not_empty();
   command_.add("--until-offset", options.until_offset, "Stop before this offset, or at the end").not_empty();
   command_.add_flag("-e,--exit", options.exits_at_end,
@@ -104,7 +99,7 @@ ClientResult<std::optional<OffsetChoice>> ConsumeCommand::Options::read_range(To
     if (is_end ? reader.end_timestamp.has_value() : start.has_value())
       return client_error(fmt::format("the {} is given twice", is_end ? "end" : "start"));
     if (is_end || text.starts_with("s@")) {
-      const auto time = time_of_bound(text.substr(2));
+      const auto time = read_time_option(text.substr(2));
       if (!time) return time.error();
       if (is_end)
         reader.end_timestamp = *time;
@@ -162,7 +157,16 @@ ClientResult<> ConsumeCommand::Options::consume() const {
   ConsumedTopics topics(transfer, std::move(*plan));
   if (auto opened = topics.open(*target); !opened) return opened;
   stop_on_signals();
-  return read(topics, *printer);
+  // If the reader of a pipe ends, its signal waits until the group is left.  What may not have been read is not
+  // committed.
+  sigset_t broken_pipe;
+  ::sigemptyset(&broken_pipe);
+  ::sigaddset(&broken_pipe, SIGPIPE);
+  ::sigprocmask(SIG_BLOCK, &broken_pipe, nullptr);
+  auto done = read(topics, *printer);
+  topics.leave();
+  ::sigprocmask(SIG_UNBLOCK, &broken_pipe, nullptr);
+  return done;
 }
 
 ClientResult<> ConsumeCommand::Options::read(ConsumedTopics& topics, RecordPrinter& printer) const {

@@ -39,6 +39,11 @@ class ConsumedTopics {
   // Commits the offsets, and leaves the group.
   ClientResult<> close();
 
+  // Leaves the group without a commit.
+  void leave() {
+    if (member_) member_->leave();
+  }
+
  private:
   struct Topic {
     Topic(TopicClient opened, TopicReader::Options options)

@@ -22,6 +22,7 @@ struct ProduceCommand::Options {
   std::vector<std::string> headers;
   std::optional<wire::CompressionType> compression;
   bool prints_json = false;
+  std::string registry_url;
 
   ClientResult<RecordInput::Options> input_options() const;
   ClientResult<RecordSender::Options> sender_options(ClientProperties& properties) const;
@@ -54,6 +55,15 @@ ProduceCommand::ProduceCommand(const Command& program)
   command_.add_flag("-T,--tee", input.echoes, "Copy the input to standard output");
   command_.add_flag("-P", options.transfer.has_mode, "kcat's name for this command");
   add_output_option(command_, options.prints_json, "--output");
+  const Command schemas = command_.add_group("Schemas", 0, 0);
+  schemas
+      .add("--value-schema", input.value_schema,
+           "Encode JSON values by a schema: latest (of TOPIC-value), a subject or an id")
+      .not_empty();
+  schemas.add("--key-schema", input.key_schema, "The same for keys").not_empty();
+  schemas.add("--message", input.message, "Protobuf message of the values; default: the first").not_empty();
+  schemas.add("-r,--schema-registry", options.registry_url, "URL of a schema registry other than the cluster's")
+      .not_empty();
   options.transfer.add_to(command_);
   command_.set_example("echo hello | muir produce -t greetings");
   command_.set_action([this] { return run(); });
@@ -129,6 +139,13 @@ ClientResult<> ProduceCommand::Options::produce(std::uint64_t& acknowledged) con
   if (!target) return target.error();
   const auto sending = sender_options(target->properties());
   if (!sending) return sending.error();
+  if (!input.key_schema.empty() || !input.value_schema.empty()) {
+    auto registry = target->take_registry(registry_url);
+    if (!registry) return registry.error();
+    reading->registry = std::move(*registry);
+  } else if (!registry_url.empty() || !input.message.empty()) {
+    return client_error("-r and --message need --value-schema or --key-schema");
+  }
   target->print_warnings();
   ProducedTopics topics(std::make_shared<BrokerLinks>(target->bootstrap_servers(), target->dialer()), *sending,
                         transfer.retry_printer("muir produce"));

@@ -8,7 +8,9 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include "server/cli/command_line/printable_text.h"
 #include "server/cli/records/json_record.h"
+#include "server/client/admin/time_argument.h"
 #include "server/config/config_text.h"
 #include "wire/base/clock.h"
 #include "wire/base/owned_fd.h"
@@ -84,6 +86,10 @@ ClientResult<> RecordInput::add_json(std::string_view text) {
   const auto parsed = JsonRecord::parse(text);
   if (!parsed) return reject_line(parsed.error().message);
   if (options_.topics.empty() && parsed->topic.empty()) return reject_line(R"(it has no "topic", and -t is not given)");
+  if (const std::string warning = warning_about_seconds(parsed->timestamp.value_or(0));
+      !warning.empty() && !std::exchange(has_warned_, true))
+    print_notice("muir produce",
+                 fmt::format("warning: line {}: {} Retention may delete such records at once.", line_number_, warning));
   const auto view = [](const JsonRecord::Bytes& bytes) {
     return bytes ? wire::NullableBytes(as_bytes(*bytes)) : wire::NullableBytes();
   };
@@ -102,8 +108,30 @@ ClientResult<> RecordInput::add(const std::vector<std::string>& topics, const wi
     if (!sender) return reject_line(sender.error().message);
     if (const auto checked = (*sender)->topic().check_partition(partition.value_or(0)); !checked)
       return reject_line(checked.error().message + "; -p -1 chooses partitions by the keys");
-    if (auto added = (*sender)->add(record, partition); !added) return added;
+    wire::NewRecord encoded = record;
+    std::string key, value;
+    if (auto done = encode(topic, true, encoded.key, key); !done) return done;
+    if (auto done = encode(topic, false, encoded.value, value); !done) return done;
+    if (auto added = (*sender)->add(encoded, partition); !added) return added;
   }
+  return {};
+}
+
+ClientResult<> RecordInput::encode(const std::string& topic, bool is_key, wire::NullableBytes& bytes,
+                                   std::string& buffer) {
+  const std::string& schema = is_key ? options_.key_schema : options_.value_schema;
+  if (schema.empty() || !bytes) return {};
+  const std::string part = is_key ? "key" : "value", subject = topic + '-' + part;
+  if (!encoders_.contains(subject)) {
+    auto opened = RecordEncoder::open(*options_.registry, schema, subject);
+    if (!opened) return reject_line(opened.error().message);
+    encoders_.emplace(subject, std::move(*opened));
+  }
+  std::string_view json = as_text(*bytes);
+  if (json.starts_with("\xef\xbb\xbf")) json.remove_prefix(3);
+  auto encoded = encoders_.at(subject).encode(json, is_key ? "" : options_.message);
+  if (!encoded) return reject_line(fmt::format("the {} {}", part, encoded.error().message));
+  bytes = as_bytes(buffer = std::move(*encoded));
   return {};
 }
 

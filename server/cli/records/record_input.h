@@ -7,6 +7,7 @@
 #include "server/cli/records/buffered_output.h"
 #include "server/cli/records/produced_topics.h"
 #include "server/cli/records/record_line.h"
+#include "server/client/schemas/record_encoder.h"
 
 namespace muir::server {
 
@@ -25,6 +26,8 @@ class RecordInput {
     bool splits_files = false;  // Otherwise a file is one record.
     bool echoes = false;
     std::uint64_t count_max = 0;
+    std::string key_schema, value_schema, message;  // As RecordEncoder takes them.  Empty: the bytes stay as they are.
+    std::shared_ptr<SchemaRegistry> registry;
   };
 
   RecordInput(ProducedTopics& topics, Options options)
@@ -41,6 +44,7 @@ class RecordInput {
   ClientResult<> add(const std::vector<std::string>& topics, const wire::NewRecord& record,
                      std::optional<std::int32_t> partition);
   ClientError reject_line(const std::string& reason);
+  ClientResult<> encode(const std::string& topic, bool is_key, wire::NullableBytes& bytes, std::string& buffer);
 
   ProducedTopics& topics_;
   const Options options_;
@@ -49,6 +53,8 @@ class RecordInput {
   std::uint64_t line_number_ = 0;
   std::vector<char> chunk_ = std::vector<char>(256 * 1024);
   BufferedOutput echo_;
+  std::map<std::string, RecordEncoder> encoders_;  // By the subject of the topic.
+  bool has_warned_ = false;
 };
 
 }  // namespace muir::server

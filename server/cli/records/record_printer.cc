@@ -37,14 +37,15 @@ void PrintOptions::add_to(const Command& command) {
   output.add_flag("-J,--json", is_json, "Print each record as a JSON object on one line");
   add_output_option(output, is_json, "--output");
   output.add_flag("--decode", decodes, "Print Avro, Protobuf, JSON Schema and internal records as JSON");
-  output.add("-r,--schema-registry", registry_url, "URL of the schema registry; implies --decode").not_empty();
+  output
+      .add("-r,--schema-registry", registry_url, "URL of a schema registry other than the cluster's; implies --decode")
+      .not_empty();
   output.add("-s,--deserializer", deserializers, "[key=|value=] and avro, or a binary layout such as >q")
       .take_one_value();
   const Command search = command.add_group("Filter", 0, 0);
   search.add("--text", filter.text, "Print only records that contain this text").not_empty();
   search.add("--regex", filter.regex, "Print only records that match this regular expression").not_empty();
-  search.add("--field", filter.field, "Print only records with this JSON field: customer.tier=gold, price>9.5")
-      .not_empty();
+  search.add("--field", filter.field, "Print only records with this JSON field: tier=gold and price>9.5").not_empty();
   search.add("--in", filter.in, "Where to search: a list of key, value and headers; default: all").not_empty();
   search.add_flag("-i,--ignore-case", filter.ignores_case, "Ignore the case of letters");
 }
@@ -73,16 +74,13 @@ ClientResult<RecordPrinter> RecordPrinter::create(const PrintOptions& options, C
 ClientResult<> RecordPrinter::choose_readings(const PrintOptions& options, ClusterTarget& target) {
   const std::string url_key = "schema.registry.url";
   ClientProperties& properties = target.properties();
-  if (const std::string& url = options.registry_url; !url.empty())
-    properties.add({{url_key, url.find("://") == std::string::npos ? "http://" + url : url}});
-  const bool has_registry = properties.keys().contains(url_key);
+  const bool has_url = !options.registry_url.empty() || properties.keys().contains(url_key);
   key_.uses_schema = value_.uses_schema =
       options.decodes || (!options.registry_url.empty() && options.deserializers.empty());
   for (std::string_view text : options.deserializers) {
     const bool is_for_key = text.starts_with("key="), is_for_value = text.starts_with("value=");
     if (is_for_key || is_for_value) text.remove_prefix(text.find('=') + 1);
     Reading reading{.uses_schema = text == "avro" || text == "protobuf" || text == "json-schema"};
-    if (reading.uses_schema && !has_registry) return client_error(fmt::format("-s {} needs -r or {}", text, url_key));
     if (!reading.uses_schema) {
       auto pack = PackFormat::parse(text);
       if (!pack) return pack.error();
@@ -91,15 +89,18 @@ ClientResult<> RecordPrinter::choose_readings(const PrintOptions& options, Clust
     if (!is_for_value) key_ = reading;
     if (!is_for_key) value_ = reading;
   }
-  if (!has_registry) return {};
-  for (const std::string_view key : RegistrySettings::kKeys) properties.take(std::string(key));
-  if (!key_.uses_schema && !value_.uses_schema && !filter_) {
+  const bool uses_schema = key_.uses_schema || value_.uses_schema;
+  if (!uses_schema && !filter_) {
+    if (!has_url) return {};
+    for (const std::string_view key : RegistrySettings::kKeys) properties.take(std::string(key));
     properties.warn(url_key + " has no effect without --decode.");
     return {};
   }
-  auto settings = RegistrySettings::read(properties.keys());
-  if (!settings) return client_error(settings.error().message);
-  if (!settings->urls.empty()) registry_ = std::make_shared<SchemaRegistry>(std::move(*settings));
+  auto registry = target.take_registry(options.registry_url);
+  if (!registry) return registry.error();
+  registry_ = std::move(*registry);
+  if (uses_schema && !has_url && !options.decodes && !registry_->client().call({}))
+    return client_error(fmt::format("-s with a schema needs -r or {}, or a cluster with a registry", url_key));
   return {};
 }
 

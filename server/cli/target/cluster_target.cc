@@ -5,6 +5,7 @@
 #include "server/cli/command_line/printable_text.h"
 #include "server/cli/target/profiles.h"
 #include "server/client/schemas/registry_settings.h"
+#include "server/client/schemas/schema_registry.h"
 #include "server/config/config_text.h"
 #include "server/config/settings_file.h"
 #include "wire/base/closest_name.h"
@@ -159,6 +160,16 @@ ClientResult<> ClusterTarget::print_identity() const {
   if (!line) return client_error(line.error().message);
   print_notice("muir", *line);
   return {};
+}
+
+ClientResult<std::shared_ptr<SchemaRegistry>> ClusterTarget::take_registry(const std::string& url) {
+  if (!url.empty())
+    properties_.add({{"schema.registry.url", url.find("://") == std::string::npos ? "http://" + url : url}});
+  const auto settings = RegistrySettings::read(properties_.keys());
+  if (!settings) return client_error(settings.error().message);
+  if (settings->urls.empty()) return std::make_shared<SchemaRegistry>(bootstrap_servers(), dialer());
+  for (const std::string_view key : RegistrySettings::kKeys) properties_.take(std::string(key));
+  return std::make_shared<SchemaRegistry>(*settings);
 }
 
 }  // namespace muir::server

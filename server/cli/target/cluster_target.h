@@ -12,6 +12,8 @@
 
 namespace muir::server {
 
+class SchemaRegistry;
+
 // The cluster that a command uses, and its client settings.  It outlives all copies of its dialer.
 class ClusterTarget {
  public:
@@ -29,6 +31,9 @@ class ClusterTarget {
 
   // Returns the limit for each response: --timeout-ms, default.api.timeout.ms or request.timeout.ms.
   ClientResult<std::chrono::milliseconds> take_timeout(const ClusterOptions& options);
+
+  // Returns the schema registry at `url`, or that of schema.registry.url, or else the cluster's own.
+  ClientResult<std::shared_ptr<SchemaRegistry>> take_registry(const std::string& url);
 
   // Prints the warnings about the settings.  The command has taken its own keys before.
   void print_warnings();

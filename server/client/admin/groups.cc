@@ -14,6 +14,8 @@
 #include "wire/schema/delete_groups_response.h"
 #include "wire/schema/list_groups_request.h"
 #include "wire/schema/list_groups_response.h"
+#include "wire/schema/offset_delete_request.h"
+#include "wire/schema/offset_delete_response.h"
 
 namespace muir::server::operations {
 namespace {
@@ -99,7 +101,7 @@ OperationResult<> add_offsets(ClusterConnection& cluster, const GroupState& grou
   return {};
 }
 
-OperationResult<Offsets> find_targets(ClusterConnection& cluster, const OffsetReset& reset) {
+OperationResult<Offsets> find_targets(ClusterConnection& cluster, const OffsetReset& reset, const GroupState& group) {
   std::vector<std::string> names;
   names.reserve(reset.topics.size());
   for (const auto& [name, partitions] : reset.topics) names.push_back(name);
@@ -116,27 +118,57 @@ OperationResult<Offsets> find_targets(ClusterConnection& cluster, const OffsetRe
   for (const PartitionKey& key : *keys) {
     const std::int64_t first = firsts.of(key);
     const std::int64_t end = ends.of(key);
-    if (reset.target == OffsetReset::Target::offset)
+    if (reset.target >= OffsetReset::Target::shift) {
+      const auto old = group.positions.find(key);
+      if (old == group.positions.end() || old->second.offset < 0) continue;
+      const std::int64_t offset = old->second.offset;
+      targets[key] = reset.target == OffsetReset::Target::none
+                         ? -1
+                         : offset + std::min(std::max(reset.value, first - offset), end - offset);
+    } else if (reset.target == OffsetReset::Target::offset)
       targets[key] = std::min(std::max(reset.value, first), end);
     else
       targets[key] = reset.target == OffsetReset::Target::latest || first < 0 ? end : first;
   }
+  if (targets.empty()) return invalid_argument("The group has no offsets for these partitions.");
   return targets;
+}
+
+// The group may have members, if they do not read these topics.
+OperationResult<> delete_offsets(ClusterConnection& cluster, const std::string& group_id, const GroupState& group,
+                                 const Offsets& offsets) {
+  if (group.is_share_group())
+    return invalid_argument("The offsets of a share group can only be reset, or deleted with it.");
+  wire::OffsetDeleteRequest request{group_id};
+  for (const auto& [key, offset] : offsets) {
+    if (request.topics.empty() || request.topics.back().name != key.first) request.topics.push_back({key.first});
+    request.topics.back().partitions.push_back({key.second});
+  }
+  const auto response = cluster.call<wire::OffsetDeleteResponse>(group.coordinator, request);
+  if (!response) return response.error();
+  if (response->error_code != ErrorCode::NONE) return refused(response->error_code, "group " + group_id);
+  for (const auto& topic : response->topics)
+    for (const auto& one : topic.partitions)
+      if (one.error_code != ErrorCode::NONE) return refused(one.error_code, "topic " + std::string(topic.name));
+  return {};
 }
 
 JsonResult try_reset(ClusterConnection& cluster, OffsetReset reset) {
   const auto group = read_group(cluster, reset.group_id);
   if (!group) return group.error();
-  if (!group->members.empty()) return group_not_empty(reset.group_id);
+  const bool deletes = reset.target == OffsetReset::Target::none;
+  if (!deletes && !group->members.empty()) return group_not_empty(reset.group_id);
   if (reset.topics.empty()) {
     if (!group->exists()) return group_not_found(reset.group_id);
     if (group->positions.empty()) return invalid_argument("The group has no offsets. Name the topics to reset.");
     for (const auto& [key, position] : group->positions) reset.topics[key.first].insert(key.second);
   }
-  const auto targets = find_targets(cluster, reset);
+  const auto targets = find_targets(cluster, reset, *group);
   if (!targets) return targets.error();
   if (!reset.is_dry_run) {
-    if (const auto written = write_offsets(cluster, reset.group_id, *group, *targets); !written) return written.error();
+    if (const auto written = (deletes ? delete_offsets : write_offsets)(cluster, reset.group_id, *group, *targets);
+        !written)
+      return written.error();
   }
   json::array offsets;
   for (const auto& [key, target] : *targets) {
@@ -144,7 +176,7 @@ JsonResult try_reset(ClusterConnection& cluster, OffsetReset reset) {
     offsets.push_back(json::object{{"topic", json_text(key.first)},
                                    {"partition", key.second},
                                    {"old_offset", json_known(old == group->positions.end() ? -1 : old->second.offset)},
-                                   {"new_offset", target}});
+                                   {"new_offset", json_known(target)}});
   }
   return json::object{
       {"group_id", json_text(reset.group_id)}, {"is_dry_run", reset.is_dry_run}, {"offsets", std::move(offsets)}};
@@ -206,7 +238,8 @@ JsonResult delete_group(ClusterConnection& cluster, const std::string& group_id)
 }
 
 JsonResult reset_offsets(ClusterConnection& cluster, const OffsetReset& reset) {
-  if (reset.value < 0) return invalid_argument("An offset or a time must not be negative.");
+  if (reset.value < 0 && reset.target != OffsetReset::Target::shift)
+    return invalid_argument("An offset or a time must not be negative.");
   return cluster.retry("the coordinator and the leaders", [&] { return try_reset(cluster, reset); });
 }
 

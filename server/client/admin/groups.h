@@ -32,6 +32,8 @@ struct OffsetReset {
     latest,
     offset,  // `value`, or the nearest offset that the partition has.
     time,    // The first record at or after `value`, in milliseconds since 1970; the end if there is none.
+    shift,   // The current offset plus `value`, or the nearest one.
+    none,    // Deletes the offsets.
   };
 
   std::string group_id;

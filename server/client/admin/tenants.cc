@@ -26,8 +26,7 @@ ClientResult<std::int64_t> time_of_period(std::string_view name, const std::opti
                                           std::int64_t absent) {
   constexpr std::int64_t kTimeMin = 100'000'000'000;  // A smaller number is a year, or counts seconds.
   if (!text) return absent;
-  const bool is_date = text->find('-') != std::string::npos && text->find('T') == std::string::npos;
-  std::string whole = is_date ? *text + "T00:00:00" : *text;
+  std::string whole = *text;
   // A URL turns the plus of a time zone into a space.
   if (const std::size_t space = whole.find(' ');
       space != std::string::npos && whole.find_first_of("+-Z", space) == std::string::npos)

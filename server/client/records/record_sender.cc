@@ -21,7 +21,6 @@ namespace {
 using std::chrono::steady_clock;
 using wire::ErrorCode;
 
-constexpr std::size_t kBatchBytes = 512 * 1024;  // Below the default max.message.bytes.
 constexpr std::chrono::seconds kProducerIdMax{120};
 constexpr std::chrono::seconds kReplacementMax{15};  // How long the cluster may take to replace a lost leader.
 constexpr std::int32_t kRequestTimeoutMs = 30'000;
@@ -129,7 +128,7 @@ ClientResult<> RecordSender::add(const wire::NewRecord& record, std::optional<st
   if (auto checked = topic_.check_partition(index); !checked) return checked;
   Partition& chosen = open(index);
   wire::BatchBuilder& builder = chosen.builder;
-  if (builder.record_count() > 0 && builder.size_bytes() + builder.size_with(record) > kBatchBytes) {
+  if (builder.record_count() > 0 && builder.size_bytes() + builder.size_with(record) > batch_bytes_max_) {
     if (auto closed = close_batch(chosen); !closed) return closed;
     if (auto sent = send_until(kQueuedBytesMax); !sent) return sent;
   }
@@ -161,9 +160,9 @@ ClientResult<> RecordSender::send_until(std::size_t queued_bytes_max) {
 ClientResult<> RecordSender::send() {
   if (!has_unsent()) return {};
   for (bool has_progress = true; has_progress && has_unsent();) {
-    const std::uint64_t before = acknowledged_;
+    const std::uint64_t before = acknowledged_ + splits_;
     if (auto sent = send_first_batches(); !sent) return sent;
-    has_progress = acknowledged_ > before;
+    has_progress = acknowledged_ + splits_ > before;
   }
   ++turn_;
   topic_.recover();
@@ -211,7 +210,9 @@ ClientResult<> RecordSender::send_to(const std::string& leader, const std::vecto
         acknowledge({result.index, result.base_offset});
       } else if (is_retriable_for_produce(result.error_code)) {
         topic_.note_problem(result.index, result.error_code, began);
-      } else {
+      } else if ((result.error_code != ErrorCode::MESSAGE_TOO_LARGE &&
+                  result.error_code != ErrorCode::RECORD_LIST_TOO_LARGE) ||
+                 !split_first_batch(open(result.index))) {
         outcome = client_error(fmt::format("partition {} of topic {} rejected the records: {} {}", result.index,
                                            topic_.topic(), name(result.error_code), result.error_message.value_or("")),
                                result.error_code);
@@ -221,6 +222,30 @@ ClientResult<> RecordSender::send_to(const std::string& leader, const std::vecto
   if (outcome && !missing.empty())
     return client_error(fmt::format("Produce: the response of {} lacks partition {}", leader, *missing.begin()));
   return outcome;
+}
+
+// The records keep their sequence numbers.  Returns false for a single record.
+bool RecordSender::split_first_batch(Partition& partition) {
+  if (partition.queue.front().record_count < 2) return false;
+  const Batch whole = std::move(partition.queue.front());
+  partition.queue.pop_front();
+  const wire::BatchView batch = *wire::BatchView::parse(whole.bytes);
+  wire::Decompressor decompressor;
+  const ByteView records = *decompressor.read_all(batch.compression(), batch.records(), SIZE_MAX);
+  wire::RecordReader reader(batch, records);
+  const std::int32_t half = whole.record_count / 2;
+  for (const int part : {0, 1}) {
+    wire::BatchBuilder builder(
+        batch_options(wire::increment_sequence(std::max(batch.base_sequence(), 0), part * half)));
+    for (wire::RecordView record; reader.has_next() && (part == 1 || builder.record_count() < half);)
+      CHECK(reader.next(record) && builder.copy(record));
+    queued_bytes_ += partition.queue.insert(partition.queue.begin() + part, {*builder.build(), builder.record_count()})
+                         ->bytes.size();
+  }
+  queued_bytes_ -= whole.bytes.size();
+  batch_bytes_max_ = std::min(batch_bytes_max_, records.size() / 2);
+  ++splits_;
+  return true;
 }
 
 void RecordSender::acknowledge(Position position) {

@@ -77,6 +77,7 @@ class RecordSender {
   ClientResult<> send_first_batches();
   ClientResult<> send_to(const std::string& leader, const std::vector<std::int32_t>& partitions);
   void acknowledge(Position position);
+  bool split_first_batch(Partition& partition);
 
   TopicClient topic_;
   Options options_;
@@ -85,7 +86,9 @@ class RecordSender {
   std::map<std::int32_t, Partition> partitions_;
   std::uint32_t turn_;  // For records without a key.
   std::size_t queued_bytes_ = 0;
+  std::size_t batch_bytes_max_ = 512 << 10;  // Below the default max.message.bytes.  Shrinks with each split.
   std::uint64_t added_ = 0;
+  std::uint64_t splits_ = 0;
   std::uint64_t acknowledged_ = 0;
   Position last_batch_;
 };

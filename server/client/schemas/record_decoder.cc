@@ -1,10 +1,15 @@
 #include "server/client/schemas/record_decoder.h"
 
+#include <bit>
+
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
 #include "server/client/schemas/internal_records.h"
 #include "server/client/schemas/schema_registry.h"
+#include "server/schemas/json_output.h"
+#include "server/schemas/logical_values.h"
+#include "server/schemas/schema_id.h"
 #include "wire/codec/typed_record.h"
 #include "wire/codec/utf8.h"
 
@@ -14,20 +19,22 @@ namespace {
 // A tenant can write anything to a topic of its own that has the name of an internal one.
 constexpr std::size_t kInternalMemoryMax = 4 << 20;
 
-// Reads byte 0 and a number, or byte 1 and a GUID.  Returns an empty string for other bytes.
-std::string read_schema_id(wire::Reader& in) {
-  const std::int8_t magic = in.read_int8();
-  if (magic == 0) {
-    const std::int32_t number = in.read_int32();
-    return number > 0 ? std::to_string(number) : "";
-  }
-  if (magic != 1) return "";
-  std::string guid;
-  for (const std::size_t size : {4, 2, 2, 2, 6}) {
-    if (!guid.empty()) guid += '-';
-    for (const std::byte byte : in.read_view(size)) guid += fmt::format("{:02x}", std::to_integer<int>(byte));
-  }
-  return in.ok() ? guid : "";
+DecodedField chosen_field(RecordDecoder::Choice choice, ByteView bytes) {
+  using enum RecordDecoder::Choice;
+  const std::size_t size = bytes.size();
+  const std::string_view name = RecordDecoder::kChoices[static_cast<int>(choice)];
+  wire::Reader in(bytes);
+  JsonOutput out(0);
+  if (choice == none) return {};
+  if (choice == integer && (size == 2 || size == 4 || size == 8))
+    out.add_integer(size == 2 ? in.read_int16() : size == 4 ? in.read_int32() : in.read_int64());
+  else if (choice == real && size == 4)
+    out.add_real(std::bit_cast<float>(in.read_int32()));
+  else if (choice == real && size == 8)
+    out.add_real(in.read_float64());
+  else if (choice != uuid || !out.add_unless_empty(uuid_to_text(as_text(bytes))))
+    return {.error = fmt::format("the decoder {} cannot read {} bytes", name, size)};
+  return {out.take(), name};
 }
 
 DecodedField internal_field(std::string_view topic, wire::MessageType part, std::int64_t type, wire::Reader& in,
@@ -44,8 +51,9 @@ DecodedField internal_field(std::string_view topic, wire::MessageType part, std:
 
 }  // namespace
 
-RecordDecoder::RecordDecoder(std::string_view topic, std::shared_ptr<SchemaRegistry> registry)
-    : registry_(std::move(registry)) {
+RecordDecoder::RecordDecoder(std::string_view topic, std::shared_ptr<SchemaRegistry> registry, Choice of_key,
+                             Choice of_value)
+    : registry_(std::move(registry)), of_key_(of_key), of_value_(of_value) {
   namespace names = internal_records;
   if (topic == names::kOffsets || topic == names::kTransactions || topic == names::kShareState ||
       topic == names::kRemoteLog)
@@ -54,7 +62,8 @@ RecordDecoder::RecordDecoder(std::string_view topic, std::shared_ptr<SchemaRegis
 
 DecodedField RecordDecoder::key(const wire::RecordView& record) const {
   if (!record.key || internal_topic_ == internal_records::kRemoteLog) return {};
-  if (internal_topic_.empty()) return by_registry(*record.key, record.headers, "__key_schema_id");
+  if (of_key_ != Choice::automatic) return chosen_field(of_key_, *record.key);
+  if (internal_topic_.empty()) return by_registry(record, true);
   wire::Reader in(*record.key, kInternalMemoryMax);
   const std::int16_t type = in.read_int16();
   return internal_field(internal_topic_, wire::MessageType::coordinator_key, type, in, 0);
@@ -62,7 +71,8 @@ DecodedField RecordDecoder::key(const wire::RecordView& record) const {
 
 DecodedField RecordDecoder::value(const wire::RecordView& record) const {
   if (!record.value) return {};
-  if (internal_topic_.empty()) return by_registry(*record.value, record.headers, "__value_schema_id");
+  if (of_value_ != Choice::automatic) return chosen_field(of_value_, *record.value);
+  if (internal_topic_.empty()) return by_registry(record, false);
   wire::Reader in(*record.value, kInternalMemoryMax);
   if (internal_topic_ == internal_records::kRemoteLog) {
     const auto head = wire::decode_metadata_record_head(in);
@@ -75,21 +85,19 @@ DecodedField RecordDecoder::value(const wire::RecordView& record) const {
   return internal_field(internal_topic_, wire::MessageType::coordinator_value, type, in, version);
 }
 
-DecodedField RecordDecoder::by_registry(ByteView bytes, const wire::RecordHeaders& headers,
-                                        std::string_view id_header) const {
-  if (!registry_) return {};
-  wire::NullableBytes prefix;
-  for (const wire::RecordHeader& header : headers)
-    if (header.key == id_header) prefix = header.value;
-  if (!prefix && (bytes.empty() || bytes.front() != std::byte{0})) return {};
-  std::string joined;  // The header also has Protobuf's message indexes, which belong before the payload.
-  if (prefix) bytes = as_bytes(joined.append(as_text(*prefix)).append(as_text(bytes)));
-  wire::Reader in(bytes);
-  DecodedField decoded{.schema_id = read_schema_id(in)};
-  if (decoded.schema_id.empty()) return decoded;
-  const auto schema = registry_->find(decoded.schema_id);
+DecodedField RecordDecoder::by_registry(const wire::RecordView& record, bool is_key) const {
+  std::string buffer;
+  const auto framed = registry_ ? FramedPayload::of(record, is_key, buffer) : std::nullopt;
+  if (!framed) return {};
+  // Most numbers of 64 bits begin with byte 0 too.  Such bytes have a schema only if they fit it exactly.
+  const bool may_be_number = (is_key ? record.key : record.value)->size() == 8 && framed->payload.size() < 8;
+  DecodedField decoded{.schema_id = framed->id_text()};
+  const auto schema = registry_->find(decoded.schema_id, is_key, may_be_number);
+  if (schema.error().code == wire::ErrorCode::UNSUPPORTED_VERSION ||
+      (may_be_number && !(schema && (*schema)->check(framed->payload))))
+    return {};
   if (schema) decoded.format = (*schema)->format();
-  auto text = schema ? (*schema)->to_json(bytes.last(in.remaining())) : schema.error();
+  auto text = schema ? (*schema)->to_json(framed->payload) : SchemaError{schema.error().message};
   if (text)
     decoded.json = std::move(*text);
   else

@@ -13,7 +13,7 @@ class SchemaRegistry;
 // The readable form of a key or a value.  All members are empty for null, and for bytes in no known format.
 struct DecodedField {
   std::string json;         // UTF-8, on one line.  Empty unless it is decoded.
-  std::string_view format;  // "avro", "protobuf", "json-schema" or "internal".  Static.
+  std::string_view format;  // "avro", "protobuf", "json-schema", "internal" or a choice.  Static.
   std::string schema_id;    // The registry's number or GUID.
   std::string error;        // The reason if the bytes seem to have a known format, and are not decoded.
 
@@ -24,17 +24,23 @@ struct DecodedField {
 // serializers, whose schema id is in a prefix or in a header.  Calls may block as SchemaRegistry::find() does.
 class RecordDecoder {
  public:
-  // Without a registry it decodes only internal topics.
-  RecordDecoder(std::string_view topic, std::shared_ptr<SchemaRegistry> registry);
+  // Numbers are big-endian, as Kafka's serializers write them.  A UUID has 16 bytes.
+  enum class Choice : std::uint8_t { automatic, none, integer, real, uuid };
+  static constexpr std::string_view kChoices[] = {"auto", "none", "integer", "float", "uuid"};
+
+  // Without a registry, `automatic` decodes only internal topics.
+  RecordDecoder(std::string_view topic, std::shared_ptr<SchemaRegistry> registry, Choice of_key = {},
+                Choice of_value = {});
 
   DecodedField key(const wire::RecordView& record) const;
   DecodedField value(const wire::RecordView& record) const;
 
  private:
-  DecodedField by_registry(ByteView bytes, const wire::RecordHeaders& headers, std::string_view id_header) const;
+  DecodedField by_registry(const wire::RecordView& record, bool is_key) const;
 
   std::string internal_topic_;  // Empty for other topics.
   std::shared_ptr<SchemaRegistry> registry_;
+  Choice of_key_, of_value_;
 };
 
 }  // namespace muir::server

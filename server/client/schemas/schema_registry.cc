@@ -5,11 +5,8 @@
 #include <set>
 #include <utility>
 
-#include <boost/url/encode.hpp>
-#include <boost/url/rfc/unreserved_chars.hpp>
 #include <fmt/format.h>
 
-#include "server/runtime/http/url_fetch.h"
 #include "wire/codec/json_members.h"
 
 namespace muir::server {
@@ -18,30 +15,32 @@ namespace {
 // Downloads one schema and its references from one URL, within one timeout.
 class SchemaDownload {
  public:
-  SchemaDownload(const RegistrySettings& settings, std::string url)
-      : url_(std::move(url)),
-        call_{.deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(settings.timeout_ms),
-              .response_bytes_max = 2 * kSchemaBytesMax,
-              .headers = settings.authorization,
-              .trusted_pem = settings.trusted_pem} {}
+  explicit SchemaDownload(const RegistryClient& client)
+      : client_(client), deadline_(std::chrono::steady_clock::now() + client.timeout()) {}
 
   SchemaRegistry::Found run(const std::string& id) {
     const bool is_guid = id.find('-') != std::string::npos;
-    if (auto added = add(fmt::format("/schemas/{}/{}", is_guid ? "guids" : "ids", id)); !added) return added.error();
-    return parse_payload_schema(type_.empty() ? "AVRO" : type_, texts_);
+    if (auto added = add({.path = {"schemas", is_guid ? "guids" : "ids", id}}, ""); !added) return added.error();
+    const auto parsed = parse_payload_schema(type_.empty() ? "AVRO" : type_, texts_);
+    if (!parsed) return client_error(parsed.error().message);
+    return *parsed;
   }
 
   bool is_outage() const { return is_outage_; }
   std::size_t bytes() const { return bytes_; }
 
  private:
-  ClientResult<boost::json::value> get(const std::string& path) {
-    const auto response = call_url(url_ + path, call_);
+  static constexpr std::size_t kBytesMax = 2 * kSchemaBytesMax;
+
+  ClientResult<boost::json::value> get(const RegistryCall& wanted) {
+    const auto response = client_.send(wanted, deadline_, kBytesMax);
     // One large schema must not stop the requests for the others.
     if (!response && response.error().kind == HttpCallError::Kind::too_large)
       return client_error(response.error().message);
     is_outage_ = !response || response->status > 500 || response->status == 429;
     if (!response) return client_error("the request to the registry failed: " + response.error().message);
+    if (response->status == RegistryClient::kNoRegistry)
+      return client_error("the cluster has no schema registry", wire::ErrorCode::UNSUPPORTED_VERSION);
     if (response->status == 404)
       return client_error(paths_.size() == 1 ? "the registry does not have it"
                                              : "the registry lacks one of its references");
@@ -51,36 +50,35 @@ class SchemaDownload {
     if (response->status != 200)
       return client_error(fmt::format("the registry responded with status {}", response->status));
     bytes_ += response->body.size();
-    if (bytes_ > call_.response_bytes_max) return client_error("it is too large with its references");
+    if (bytes_ > kBytesMax) return client_error("it is too large with its references");
     boost::json::value body = json_members::parse_or_null(response->body);
     if (json_members::text(body, "schema").empty())
       return client_error("the response has no schema: check the URL of the registry");
     return body;
   }
 
-  ClientResult<> add(const std::string& path) {
-    if (!paths_.insert(path).second) return {};
-    if (paths_.size() > SchemaRegistry::kReferencesMax + 1)
-      return client_error(fmt::format("it has more than {} references", SchemaRegistry::kReferencesMax));
-    const auto body = get(path);
+  ClientResult<> add(const RegistryCall& wanted, const std::string& name) {
+    if (!paths_.emplace(wanted.path, name).second) return {};
+    if (paths_.size() > kSchemaReferencesMax + 1)
+      return client_error(fmt::format("it has more than {} references", kSchemaReferencesMax));
+    const auto body = get(wanted);
     if (!body) return body.error();
     if (paths_.size() == 1) type_ = json_members::text(*body, "schemaType");
     for (const auto& reference : json_members::list(*body, "references")) {
-      if (type_ == "JSON") break;
-      const std::string subject =
-          boost::urls::encode(json_members::text(reference, "subject"), boost::urls::unreserved_chars);
-      auto added = add(fmt::format("/subjects/{}/versions/{}?deleted=true", subject,
-                                   json_members::integer(reference, "version").value_or(0)));
+      const std::string subject(json_members::text(reference, "subject")),
+          version = std::to_string(json_members::integer(reference, "version").value_or(0));
+      auto added = add({.path = {"subjects", subject, "versions", version}, .query = {{"deleted", "true"}}},
+                       std::string(json_members::text(reference, "name")));
       if (!added) return added;
     }
-    texts_.emplace_back(json_members::text(*body, "schema"));
+    texts_.push_back({name, std::string(json_members::text(*body, "schema"))});
     return {};
   }
 
-  std::string url_;
-  HttpCall call_;
-  std::set<std::string> paths_;
-  std::vector<std::string> texts_;
+  const RegistryClient& client_;
+  const std::chrono::steady_clock::time_point deadline_;
+  std::set<std::pair<std::vector<std::string>, std::string>> paths_;
+  std::vector<SchemaText> texts_;
   std::string type_;
   std::size_t bytes_ = 0;
   bool is_outage_ = false;
@@ -88,7 +86,17 @@ class SchemaDownload {
 
 }  // namespace
 
-SchemaRegistry::Found SchemaRegistry::find(const std::string& id) {
+SchemaRegistry::SchemaRegistry(const RegistrySettings& settings) {
+  for (const std::string& url : settings.urls) clients_.emplace_back(settings, url);
+}
+
+SchemaRegistry::SchemaRegistry(std::string bootstrap_servers, const Dialer& dialer)
+    : cluster_(std::make_unique<operations::ClusterConnection>(
+          std::move(bootstrap_servers), dialer, operations::ClusterConnection::Settings{std::chrono::seconds{15}})),
+      clients_{RegistryClient(*cluster_)} {}
+
+SchemaRegistry::Found SchemaRegistry::find(const std::string& id, bool is_key, bool may_be_number) {
+  int& failures = failures_[(is_key ? 1 : 0) + (may_be_number ? 2 : 0)];
   std::unique_lock lock(mutex_);
   const auto now = Time::now();
   std::optional<Entry> expired;
@@ -97,16 +105,16 @@ SchemaRegistry::Found SchemaRegistry::find(const std::string& id) {
     if (cached->second.found) expired = cached->second;
   }
   if (now >= failures_expiry_) {
-    failures_ = 0;
+    failures_ = {};
     failures_expiry_ = now + kPause;
   }
-  if (failures_ >= kFailuresInPauseMax && !expired)
+  if (failures >= kFailuresInPauseMax && !expired)
     return client_error("it was not requested, because the requests for many other ids have just failed");
   lock.unlock();
   Entry entry = load(id);
   lock.lock();
   if (!entry.found) {
-    ++failures_;
+    if (entry.found.error().code != wire::ErrorCode::UNSUPPORTED_VERSION) ++failures;
     if (expired) entry = {expired->found, Time::now() + kLifetime, expired->text_bytes};
   }
   remember(id, entry);
@@ -115,18 +123,18 @@ SchemaRegistry::Found SchemaRegistry::find(const std::string& id) {
 
 SchemaRegistry::Entry SchemaRegistry::load(const std::string& id) {
   Entry entry;
-  for (const std::string& url : settings_.urls) {
+  for (const RegistryClient& client : clients_) {
     std::unique_lock lock(mutex_);
-    entry = outages_[url];
+    entry = outages_[&client];
     lock.unlock();
     if (Time::now() < entry.expiry) continue;
-    SchemaDownload download(settings_, url);
+    SchemaDownload download(client);
     const Found found = download.run(id);
     if (found) return {found, Time::now() + kLifetime, download.bytes()};
     entry = {found, Time::now() + kPause};
     if (!download.is_outage()) break;
     lock.lock();
-    outages_[url] = entry;
+    outages_[&client] = entry;
   }
   return entry;
 }

@@ -1,14 +1,17 @@
 #include "server/client/search/field_condition.h"
 
 #include <algorithm>
+#include <charconv>
 #include <compare>
 #include <cstring>
+#include <utility>
 
 #include <boost/json/parse.hpp>
 #include <fmt/format.h>
 
 #include "server/config/config_text.h"
 #include "wire/base/java_integer.h"
+#include "wire/base/text.h"
 
 namespace muir::server {
 namespace {
@@ -83,9 +86,18 @@ ClientResult<FieldCondition> FieldCondition::parse(std::string_view text, bool i
   if (comparison == std::end(kComparisons)) return malformed;
   condition.comparison_ = take_prefix(text, comparison->size());
   std::string buffer;
-  const auto quoted = string_content(trim(text), buffer);
+  text = trim(text);
+  std::string_view rest = text;
+  const auto quoted = string_content(take_json_value(rest), buffer);
+  const bool has_operator = text.find_first_of("=<>~\"'") == 0 || contains_text(text, "&&") ||
+                            contains_text(text, "||") ||
+                            text.find_first_of("=<>~", text.find_first_of(" ,;")) != std::string_view::npos;
+  if (quoted ? !rest.empty() : has_operator)
+    return client_error(
+        "field has a value that looks like another operator: join conditions with `and` or `or`, or put the value in "
+        "double quotes");
   condition.is_quoted_ = quoted.has_value();
-  condition.value_ = quoted.value_or(trim(text));
+  condition.value_ = quoted.value_or(text);
   if (ignores_case) condition.value_ = to_lower(condition.value_);
   condition.ignores_case_ = ignores_case;
   return condition;
@@ -100,7 +112,7 @@ bool FieldCondition::read_step(std::string_view& text) {
     if (!name) return false;
     path_.emplace_back(*name);
   } else {
-    const std::string_view name = take_prefix(text, text.find_first_of(".[]=!<>~: "));
+    const std::string_view name = take_prefix(text, text.find_first_of(".[]=!<>~: ()&|"));
     if (name.empty()) return false;
     path_.push_back(name == "*" ? std::nullopt : std::optional<std::string>(name));
   }
@@ -136,6 +148,7 @@ bool FieldCondition::accepts(std::string_view token) const {
   std::string buffer;
   const auto content = string_content(token, buffer);
   std::string_view text = content.value_or(token);
+  if (!content && token.find('\\') != std::string_view::npos) text = buffer = without_escapes(token);
   if (ignores_case_) text = buffer = to_lower(text);
   if (comparison_ == "~") return contains_text(text, value_);
   const bool is_equality = comparison_ == "=" || comparison_ == "!=";
@@ -150,6 +163,54 @@ bool FieldCondition::accepts(std::string_view token) const {
   if (comparison_ == "!=") return !std::is_eq(order);
   if (std::is_eq(order)) return comparison_.ends_with('=');
   return comparison_.starts_with('<') ? std::is_lt(order) : comparison_.starts_with('>') && std::is_gt(order);
+}
+
+ClientResult<FieldExpression> FieldExpression::parse(std::string_view text, bool ignores_case) {
+  FieldExpression expression;
+  const std::string lower = to_lower(text) + ' ';
+  bool follows_bare_value = false;
+  for (std::size_t begin = 0, end = 0; end < text.size() || begin == 0;) {
+    if (lower.compare(end, 5, " and ") != 0 || begin == 0) expression.alternatives_.emplace_back();
+    bool is_in_quotes = false;
+    for (end = std::min(begin, text.size()); end < text.size(); end += is_in_quotes && text[end] == '\\' ? 2 : 1) {
+      if (text[end] == '"') is_in_quotes = !is_in_quotes;
+      if (!is_in_quotes && (lower.compare(end, 5, " and ") == 0 || lower.compare(end, 4, " or ") == 0)) break;
+    }
+    auto condition = FieldCondition::parse(text.substr(std::min(begin, text.size()), end - begin), ignores_case);
+    if (!condition) return condition.error();
+    if (std::exchange(follows_bare_value, condition->has_bare_value()) && !condition->has_value())
+      return client_error(
+          R"(field is ambiguous: write a=1 or a=2, or title="War and Peace"; a path without a value goes first)");
+    expression.alternatives_.back().push_back(std::move(*condition));
+    begin = std::min(lower.find(' ', end + 1), lower.size());
+  }
+  return expression;
+}
+
+bool FieldExpression::matches(std::string_view json) const {
+  return std::ranges::any_of(alternatives_, [json](const auto& all) {
+    return std::ranges::all_of(all, [json](const FieldCondition& one) { return one.matches(json); });
+  });
+}
+
+std::string without_escapes(std::string_view text) {
+  const auto take_code = [&text](std::uint32_t& code) {
+    return text.size() >= 6 && text.starts_with("\\u") &&
+           std::from_chars(&text[2], &text[5] + 1, code, 16).ptr == &text[5] + 1 && !take_prefix(text, 6).empty();
+  };
+  std::string out;
+  for (out = take_prefix(text, text.find('\\')); text.size() > 1; out += take_prefix(text, text.find('\\'))) {
+    if (std::uint32_t code = 0, low = 0; take_code(code)) {
+      if (code >> 10 == 0x36 && take_code(low))
+        code = 0x10000 + ((code & 0x3ff) << 10) + (low & 0x3ff);  // A surrogate pair.
+      append_utf8(out, code);
+    } else {
+      const std::string_view escape = take_prefix(text, 2);
+      const std::size_t known = std::string_view("bfnrt/\\\"").find(escape[1]);
+      out += known == std::string_view::npos ? escape : std::string_view("\b\f\n\r\t/\\\"").substr(known, 1);
+    }
+  }
+  return out.append(text);
 }
 
 bool contains_text(std::string_view text, std::string_view part) {

@@ -19,6 +19,8 @@ class FieldCondition {
   static ClientResult<FieldCondition> parse(std::string_view text, bool ignores_case);
 
   bool matches(std::string_view json) const { return search(json, 0); }
+  bool has_value() const { return !comparison_.empty(); }
+  bool has_bare_value() const { return has_value() && !is_quoted_; }
 
  private:
   bool read_step(std::string_view& text);
@@ -31,6 +33,20 @@ class FieldCondition {
   bool is_quoted_ = false;  // The value matches only strings.
   bool ignores_case_ = false;
 };
+
+// Conditions with "and" and "or" between them.  "and" binds more tightly.
+class FieldExpression {
+ public:
+  static ClientResult<FieldExpression> parse(std::string_view text, bool ignores_case);
+
+  bool matches(std::string_view json) const;
+
+ private:
+  std::vector<std::vector<FieldCondition>> alternatives_;
+};
+
+// Replaces the escapes of JSON strings, such as \u00fc, by their characters.
+std::string without_escapes(std::string_view text);
 
 // Takes linear time, which string_view::find() does not promise.
 bool contains_text(std::string_view text, std::string_view part);

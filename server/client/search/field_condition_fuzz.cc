@@ -8,9 +8,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using muir::server::FieldCondition;
   FuzzedDataProvider input(data, size);
   const bool ignores_case = input.ConsumeBool();
-  const auto condition = FieldCondition::parse(input.ConsumeRandomLengthString(), ignores_case);
+  const auto condition = muir::server::FieldExpression::parse(input.ConsumeRandomLengthString(), ignores_case);
   const std::string text = input.ConsumeRemainingBytesAsString(), list = '[' + text + ']';
   if (condition) static_cast<void>(condition->matches(text) || condition->matches(list));
+  CHECK(muir::server::without_escapes(text).size() <= text.size());
   boost::system::error_code error;
   const boost::json::value parsed = boost::json::parse(list, error);
   if (!error) CHECK(FieldCondition::parse("[1]", false)->matches(list) == (parsed.get_array().size() > 1));

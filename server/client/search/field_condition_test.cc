@@ -31,5 +31,23 @@ TEST(FieldCondition, RejectsMalformedText) {
     EXPECT_FALSE(FieldCondition::parse(text, false)) << text;
 }
 
+TEST(FieldExpression, AndBindsMoreTightlyThanOr) {
+  for (const char* text : {"paid=true and code=007", "paid=false AND id>0 OR code=007", "id and paid=true",
+                           R"(code="a and \" or b" or id)"})
+    EXPECT_TRUE(FieldExpression::parse(text, false)->matches(kSearchedOrder)) << text;
+  for (const char* text : {"paid=true and code=1", "code=1 or paid=true and id<0", "code=New York"})
+    EXPECT_FALSE(FieldExpression::parse(text, false)->matches(kSearchedOrder)) << text;
+}
+
+TEST(FieldExpression, RejectsWhatItDoesNotUnderstand) {
+  for (const char* text : {"", "a=1 && b=2", "a=1||b", "a=1 b=2", "a=1,b=2", "a=>1", "a<>1", "a===1", "a=~x", "a='x'",
+                           "a=\"x", R"(a="x" "y")", "(a=1 or b=2)", "a=1 and", "or a=1", "a=1 or 2"})
+    EXPECT_FALSE(FieldExpression::parse(text, false)) << text;
+}
+
+TEST(WithoutEscapes, KeepsWhatIsNoEscape) {
+  EXPECT_EQ(without_escapes(R"(M\u00fcller \/ \ud83d\ude00 \" \q \u12 \)"), R"(Müller / 😀 " \q \u12 \)");
+}
+
 }  // namespace
 }  // namespace muir::server

@@ -39,7 +39,7 @@ struct RecordFilter::Conditions {
   FilterOptions options;
   std::unique_ptr<RE2> text_in_any_case;
   std::unique_ptr<RE2> regex;
-  std::optional<FieldCondition> field;
+  std::optional<FieldExpression> field;
   bool in_key = false, in_value = false, in_headers = false;
   std::string decoding_error;
   bool has_cut_record = false;
@@ -54,10 +54,18 @@ struct RecordFilter::Conditions {
     return false;
   }
 
-  void search(std::string_view part, std::string_view json, Unmet& unmet) {
+  void search_text(std::string_view part, Unmet& unmet) {
     if (unmet.text)
       unmet.text = !(text_in_any_case ? finds(*text_in_any_case, part, unmet) : contains_text(part, options.text));
     if (unmet.regex) unmet.regex = !finds(*regex, part, unmet);
+  }
+
+  // A string in JSON may be JSON again.
+  void search(std::string_view part, std::string_view json, Unmet& unmet) {
+    search_text(part, unmet);
+    std::string plain;
+    for (int level = 0; level < 2 && (unmet.text || unmet.regex) && part.find('\\') != std::string_view::npos; ++level)
+      search_text(part = plain = without_escapes(part), unmet);
     if (unmet.field) unmet.field = !field->matches(json);
   }
 
@@ -96,7 +104,7 @@ ClientResult<RecordFilter> RecordFilter::create(const FilterOptions& options) {
     made->regex = std::move(*compiled);
   }
   if (!options.field.empty()) {
-    auto parsed = FieldCondition::parse(options.field, options.ignores_case);
+    auto parsed = FieldExpression::parse(options.field, options.ignores_case);
     if (!parsed) return parsed.error();
     made->field = std::move(*parsed);
   }

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "server/broker/links/links.h"
+#include "server/broker/registry/client_calls.h"
 #include "server/broker/services/broker_services.h"
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/deletion_requests.h"
@@ -56,6 +57,10 @@ Task<LinkResponse> serve_link_as_broker(RequestContext& ctx, const LinkRequest& 
     const LinkReply reply = co_await serve_deletion_call(ctx, std::move(*wanted));
     co_return link_response(ctx, request, reply);
   }
+  if (find_link_call(wanted->verb).kind == PrivateCall::Kind::registry) {
+    const LinkReply reply = co_await serve_carried_registry_call(ctx, std::move(*wanted));
+    co_return link_response(ctx, request, reply);
+  }
   if (find_link_call(wanted->verb).is_logged) {
     log_info("Received a command for a link", field("link", wanted->link), field("command", wanted->verb),
              field("user", ctx.session().principal.name), field("host", ctx.session().client_host));
@@ -76,7 +81,8 @@ bool is_about_a_link(RequestContext& ctx, const LinkRequest& request) {
   const Session& session = ctx.session();
   const auto verb = link_verb_of(request);
   if (!verb || session.is_forwarded) return false;
-  return session.tenant == nullptr ? session.tenancy == nullptr : find_link_call(*verb).kind == PrivateCall::Kind::undo;
+  if (session.tenant == nullptr) return session.tenancy == nullptr;
+  return verb == kRegistryVerb || find_link_call(*verb).kind == PrivateCall::Kind::undo;
 }
 
 Task<LinkResponse> serve_link_request(RequestContext& ctx, const LinkRequest& request) {

@@ -13,7 +13,8 @@ Task<ApiError> create_system_topic(ControllerChannel& controller, const NewSyste
   wanted.name = topic.name;
   wanted.num_partitions = topic.partitions;
   wanted.replication_factor = topic.replicas;
-  for (const auto& [key, value, use] : find_system_topic(topic.name)->settings)
+  const SystemTopic* const system = find_system_topic(topic.name);
+  for (const auto& [key, value, use] : system != nullptr ? system->settings : std::span<const SystemSetting>())
     if (use != SystemSetting::Use::allowed) wanted.configs.push_back({.name = key, .value = value});
   for (const auto& [key, value] : topic.settings) wanted.configs.push_back({.name = key, .value = value});
   wire::CreateTopicsResponse response;

@@ -9,7 +9,7 @@
 
 namespace muir::server {
 
-// Describes a system topic to create.  Its other settings come from the table of system_topics.h.
+// Describes a system topic to create.  Its other settings come from the table of system_topics.h, if it is there.
 struct NewSystemTopic {
   std::string name;
   std::int32_t partitions = 1;

@@ -17,6 +17,7 @@ using wire::ErrorCode;
 constexpr std::uint32_t kLinkBodyTag = 7676;
 constexpr std::size_t kLinkNameBytesMax = 100;
 constexpr std::size_t kLinkMessageBytesMax = 8'000;
+constexpr std::size_t kRegistryBodyBytesMax = 4 << 20;
 constexpr std::size_t kReadingBodyBytesMax = 4 << 10;  // The parsed JSON can take many times as much memory.
 
 LinkError body_too_large(std::size_t bytes_max) {
@@ -71,7 +72,8 @@ LinkResult<LinkCall> read_link_request(const wire::IncrementalAlterConfigsReques
     if (auto named = check_link_name(resource.resource_name); !named) return named.error();
   }
   const bool is_small = known.operation == auth::Operation::DESCRIBE_CONFIGS || known.kind == PrivateCall::Kind::undo;
-  auto body = read_link_body(resource.unknown_tagged_fields, is_small ? kReadingBodyBytesMax : kLinkBodyBytesMax);
+  const std::size_t bytes_max = known.kind == PrivateCall::Kind::registry ? kRegistryBodyBytesMax : kLinkBodyBytesMax;
+  auto body = read_link_body(resource.unknown_tagged_fields, is_small ? kReadingBodyBytesMax : bytes_max);
   if (!body) return body.error();
   const auto end = parse_java_integer<std::int64_t>(resource.configs.front().value.value_or(""));
   return LinkCall{std::string(resource.resource_name), std::string(*verb), std::move(*body), end.value_or(0)};

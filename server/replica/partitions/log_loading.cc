@@ -229,7 +229,8 @@ Result<void> LogLoading::open(Dir& dir, const storage::FoundPartition& found, co
   const bool has_other_copy = is_future || (plan_.is_replicated && plan_.is_replicated(key));
   const Offset high_watermark = offset_of(dir.checkpoints.high_watermarks, found.name);
   storage::LogConfig config = plan_.config_of(found.name.topic);
-  if (plan_.adjust_config) plan_.adjust_config(key.topic_id, config);
+  if (plan_.adjust_config && plan_.topic_id_of(found.name.topic) != key.topic_id)
+    plan_.adjust_config(key.topic_id, config);
   auto log = manager_.open_log({.directory = found.path,
                                 .config = std::move(config),
                                 .topic_id = key.topic_id,

@@ -146,14 +146,15 @@ Task<auth::SaslStep> evaluate_with_handler(Session& session, ByteView token, Log
   co_return std::move(result.step);
 }
 
-// The users of the tenant come before those of the operator.
+// The users of the tenant come before those of the operator.  HTTP has no SCRAM, so its users send their passwords.
 Task<auth::SaslStep> evaluate_plain(Services& services, Session& session, auth::PlainExchange& exchange, ByteView token,
                                     LoginProof& proof) {
-  if (has_tenant_by_address(session)) {
+  if (has_tenant_by_address(session) || session.http != nullptr) {
     const auto login = auth::PlainExchange::login_in(token);
-    if (login) proof.is_own_user = co_await is_password_of_tenant_user(services, session, *login);
+    if (login) proof.is_own_user = co_await is_password_of_scram_user(services, session, *login);
     if (proof.is_own_user) co_return exchange.evaluate(token, true);
   }
+  if (session.sasl->mechanism() != "PLAIN") co_return evaluate_on_shard(session, token);
   if (strimzi_handler_of(session) != nullptr)
     co_return co_await evaluate_with_handler<auth::PlainExchange>(session, token, proof);
   if (session.sasl->config().plain_verifier) co_return co_await evaluate_with_verifier(session, exchange, token);

@@ -35,6 +35,9 @@ class SaslSession {
 
   const SaslListenerConfig& config() const { return *config_; }
 
+  // Returns a session without a login, for a client that may become another principal.
+  std::shared_ptr<SaslSession> fresh() const { return std::make_shared<SaslSession>(config_); }
+
   // Returns why a request with this key may not be served now, or an empty text if it may.
   std::string_view refusal(wire::ApiKey key, Instant now) const;
 

@@ -79,14 +79,18 @@ struct PasswordCandidate {
   auth::ScramFound found;
 };
 
-// Returns the user's credential, or a made-up one, for each mechanism that any user of the tenant has.
+// Returns the user's credential, or a made-up one, for each mechanism that any user has.
 std::vector<PasswordCandidate> password_candidates(Services& services, const Session& session, std::string_view user) {
   std::vector<PasswordCandidate> candidates;
-  const auto& all = session.tenant->access()->scram.all();
+  const MetadataImagePtr image = image_with_users(services, session);
+  const auto& all = image->scram.all();
+  const SaslListenerConfig& listener = session.sasl->config();
+  const bool accepts_all = has_tenant_by_address(session) && listener.find("PLAIN") != nullptr;
   for (const ScramMechanism mechanism : auth::kScramMechanisms) {
     const auto number = static_cast<std::int8_t>(mechanism);
     const auto first = all.lower_bound(ScramKey{number, ""});
     if (first == all.end() || first->first.mechanism != number) continue;
+    if (!accepts_all && listener.find(to_text(mechanism)) == nullptr) continue;
     const auth::ScramLookup lookup = stored_credentials(services, session, mechanism);
     auth::ScramFound found = lookup.user(user);
     auth::ScramCredential made_up = lookup.made_up(user);
@@ -131,14 +135,18 @@ Task<void> find_token(Services& services, Session& session, ByteView message) {
   session.sasl->set_token(first->user, {std::move(credential), std::move(owner), (*token)->expiration_timestamp});
 }
 
-Task<bool> is_password_of_tenant_user(Services& services, Session& session, const auth::UserPassword& login) {
+Task<bool> is_password_of_scram_user(Services& services, Session& session, const auth::UserPassword& login) {
   const std::vector<PasswordCandidate> candidates = password_candidates(services, session, login.user);
   if (candidates.empty() || login.password.empty()) co_return false;
   auto right = candidates.end();
   const std::function<void()> derive = [&] {
     right = std::ranges::find_if(candidates, [&](const auto& one) { return one.matches(login.password); });
   };
-  co_await run_login_step(services, session, *session.tenant, derive);
+  if (has_tenant_by_address(session)) {
+    co_await run_login_step(services, session, *session.tenant, derive);
+  } else {
+    co_await services.login_pool.run_for(nullptr, derive);
+  }
   if (right == candidates.end()) co_return false;
   ClientProof::of(session).password = PasswordProof{login.user, password_id(right->found.credential.stored_key), true};
   co_return true;

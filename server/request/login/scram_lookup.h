@@ -19,8 +19,9 @@ auth::ScramLookup scram_lookup(Services& services, Session& session, auth::Scram
 // session.  The computation takes time, and the exchange itself cannot wait for it.
 Task<void> find_token(Services& services, Session& session, ByteView message);
 
-// Returns whether a password of PLAIN fits a SCRAM credential of the tenant that the address has chosen.  It derives
-// the keys on the pool.  A failure takes the same work whether or not the user exists.  `login` outlives the task.
-Task<bool> is_password_of_tenant_user(Services& services, Session& session, const auth::UserPassword& login);
+// Returns whether a password of PLAIN fits a SCRAM credential of the tenant that the address has chosen, or else of the
+// cluster.  It derives the keys on the pool.  A failure takes the same work whether or not the user exists.  `login`
+// outlives the task.
+Task<bool> is_password_of_scram_user(Services& services, Session& session, const auth::UserPassword& login);
 
 }  // namespace muir::server

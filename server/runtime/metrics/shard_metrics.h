@@ -111,6 +111,7 @@ enum class TopicEvent : std::uint8_t {
   failed_share_fetches,
   acknowledgements,
   failed_acknowledgements,
+  schema_violations,
   kSize,
 };
 using TopicMetrics = ByEnum<TopicEvent, std::uint64_t>;

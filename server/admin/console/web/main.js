@@ -8,6 +8,7 @@ import { errorBox, heading, replace, route, stack, warnings } from "./dom.js";
 import { groupsScreen } from "./groups.js";
 import { linksScreen } from "./links.js";
 import { quotasScreen } from "./quotas.js";
+import { schemasScreen } from "./schemas.js";
 import { tenantsScreen } from "./tenants.js";
 import { topicsScreen } from "./topics.js";
 
@@ -16,7 +17,7 @@ const SCREENS = new Map([
   ["overview", overviewScreen], ["brokers", brokersScreen], ["topics", topicsScreen], ["groups", groupsScreen],
   ["users", usersScreen], ["acls", aclsScreen], ["quotas", quotasScreen], ["log-dirs", logDirsScreen],
   ["tenants", tenantsScreen], ["transactions", transactionsScreen], ["reassignments", reassignmentsScreen],
-  ["quorum", quorumScreen], ["links", linksScreen], ["deletions", deletionsScreen],
+  ["quorum", quorumScreen], ["links", linksScreen], ["deletions", deletionsScreen], ["schemas", schemasScreen],
 ]);
 const THEMES = ["system", "light", "dark"];
 

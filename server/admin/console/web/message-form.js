@@ -6,6 +6,7 @@ const EXAMPLES = { text: "order-1042", regex: "order-10[0-9]+", field: "customer
 const OFFSET = { required: true, pattern: "[0-9]+", inputmode: "numeric" };
 const TIME = { required: true, type: "datetime-local", step: 1, min: "1970-01-01T00:00" };
 const PLACES = [["offset", "Offset"], ["time", "Time"]];
+const DECODERS = [["auto", "Automatic"], ["none", "Text or bytes"], ["integer", "Integer"], ["float", "Float"], ["uuid", "UUID"]];
 const RECENT_MINUTES = [[15, "15 minutes ago"], [60, "1 hour ago"], [1440, "24 hours ago"]];
 
 function place(kind, offset, time) {
@@ -22,6 +23,8 @@ export function queryOf(form) {
     offset: place(values.from, values.offset, values.time),
     until: place(values.until, values.until_offset, values.until_time),
     limit: Number(values.limit),
+    key_decoder: values.key_decoder,
+    value_decoder: values.value_decoder,
     ...(values.search && { [values.by]: values.search, in: values.in, case: values.case }),
   };
 }
@@ -30,6 +33,7 @@ export function messageForm(partitions, onSubmit, ...buttons) {
   const submit = el("button", {});
   const onsubmit = (event) => {
     event.preventDefault();
+    history.replaceState(valuesOf(form), "");  // For Back and Reload. The address would put what is searched for into bookmarks.
     onSubmit();
   };
   const form = el("form", { class: "toolbar", oninput: adapt, onchange: adapt, onsubmit },
@@ -44,6 +48,7 @@ export function messageForm(partitions, onSubmit, ...buttons) {
     select("Until", "until", [["end", "End"], ...PLACES]),
     input("Before offset", "until_offset", OFFSET), input("Before time (UTC)", "until_time", TIME),
     select("Messages", "limit", [50, 200, 500]),
+    select("Keys as", "key_decoder", DECODERS), select("Values as", "value_decoder", DECODERS),
     submit, buttons);
   let wasNewest = false;
 
@@ -64,6 +69,7 @@ export function messageForm(partitions, onSubmit, ...buttons) {
     }
   }
 
+  for (const [name, value] of Object.entries(history.state ?? {})) form.elements[name].value = value;
   adapt();
   return form;
 }

@@ -8,7 +8,8 @@ import { download, isTruncated } from "./message-export.js";
 const PREVIEW_LENGTH = 200;
 const WHOLE_BYTES = 16 << 20;
 const DUMPED_BASE64_LENGTH = 4 << 18;
-const FORMATS = { avro: "Avro", protobuf: "Protobuf", "json-schema": "JSON Schema", internal: "internal record" };
+const FORMATS = { avro: "Avro", protobuf: "Protobuf", "json-schema": "JSON Schema", internal: "internal record",
+  integer: "integer", float: "float", uuid: "UUID" };
 
 const readable = (data) => data.decoded?.text ?? data.text;
 const segmentsOf = (topic, { partition, offset }) => ["topics", topic, "messages", partition, offset];

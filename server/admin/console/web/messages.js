@@ -2,12 +2,15 @@
 import { send } from "./api.js";
 import { card, el, errorBox, link, muted } from "./dom.js";
 import * as format from "./format.js";
-import { action, input, optionalNumber, pairsOf, select, textArea } from "./forms.js";
+import { action, input, onlyIf, optionalNumber, pairsOf, select, textArea } from "./forms.js";
 import { MessageList } from "./message-list.js";
 import { messageContent, readWhole } from "./message-view.js";
 
+const KINDS = [["text", "Text"], ["json", "JSON, by the topic's latest schema"], ["base64", "Bytes, in base64"]];
+const dataOf = (kind, text) => ({ text, json: { json: text }, base64: { base64: text.replace(/\s/g, "") }, null: null })[kind];
+
 function valueFields() {
-  const kind = select("Kind of value", "kind", [["text", "Text"], ["base64", "Bytes, in base64"], ["null", "Null (tombstone)"]]);
+  const kind = select("Kind of value", "kind", [...KINDS, ["null", "Null (tombstone)"]]);
   const value = textArea("Value", "value", { rows: 5 });
   kind.addEventListener("change", ({ target }) => { value.hidden = target.value === "null"; });
   return [kind, value];
@@ -19,15 +22,16 @@ function produceAction(topic, partitions, onWritten) {
     isPrimary: true,
     fields: () => [
       input("Key (empty: null)", "key"),
+      onlyIf(({ key }) => key !== "", select("Kind of key", "key_kind", KINDS)),
       valueFields(),
       textArea("Headers, one NAME=VALUE on each line", "headers", { rows: 2 }),
       select("Partition", "partition", [["", "Chosen by the key"], ...partitions]),
     ],
-    submit: async ({ key, kind, value, headers, partition }) => {
+    submit: async ({ key, key_kind: keyKind = "text", kind, value, headers, partition }) => {
       if (kind === "null" && !key) throw new Error("A tombstone needs the key that it deletes.");
       const written = await send("POST", ["topics", topic, "messages"], {
-        key: key || null,
-        value: kind === "null" ? null : kind === "base64" ? { base64: value.replace(/\s/g, "") } : value,
+        key: key ? dataOf(keyKind, key) : null,
+        value: dataOf(kind, value),
         headers: pairsOf(headers).map(([name, text]) => ({ key: name, value: text })),
         partition: optionalNumber(partition),
       });

@@ -7,6 +7,7 @@
 #include "server/config/config_text.h"
 #include "server/config/config_value.h"
 #include "server/config/key_table.h"
+#include "server/config/schema_keys.h"
 #include "server/config/topic_config.h"
 #include "server/tenancy/tenant/topic_rules.h"
 
@@ -109,7 +110,8 @@ CopySettings CopyRules::settings_for(const SourceSettings& source, std::int32_t 
     // Throttles name brokers of the source.
     if (key == kOldTimestampKey || key.ends_with(".throttled.replicas")) continue;
     const auto value = usable_setting(key, text);
-    if (value && !(tenant_ != nullptr && forbidden_topic_setting(key, *value))) {
+    const bool is_known = !is_schema_topic_key(key) || has_schema_registry(broker_);
+    if (value && is_known && !(tenant_ != nullptr && forbidden_topic_setting(key, *value))) {
       settings.emplace(key, *value);
     } else {
       copy.dropped.push_back(key);
