@@ -199,6 +199,7 @@ muir_compat_test(old-clients 180 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DI
 muir_compat_test(tls-reload 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/reload_test.py)
 muir_compat_test(produce-consume 120 ${BROKER} run --set group.initial.rebalance.delay.ms=0
                  -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/operations/cli/produce_consume_test.py)
+muir_compat_test(cli-daily 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/operations/cli/daily_test.py)
 muir_compat_test(cli 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/operations/cli/commands_test.py)
 muir_compat_test(cli/usage 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/operations/cli/usage_test.py)
 muir_compat_test(cli/kcat-table 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/operations/cli/kcat_table_test.py)
@@ -316,3 +317,4 @@ add_subdirectory(operations/monitoring)
 add_subdirectory(operations/migration)
 add_subdirectory(operations/links)
 add_subdirectory(operations/undelete)
+add_subdirectory(schemas)

@@ -9,7 +9,7 @@ packages_plugins=(libsasl2-modules libsasl2-modules-db libsasl2-modules-gssapi-m
 packages_test=(libgtest-dev libgmock-dev clang-19 libclang-rt-19-dev clang-format-19 universal-ctags git librdkafka-dev kcat
   openjdk-17-jdk-headless maven openssl python3-venv python3-yaml strace e2fsprogs iproute2 nftables prometheus
   krb5-kdc krb5-admin-server krb5-user libsasl2-modules libsasl2-modules-gssapi-mit sasl2-bin slapd
-  "libboost-context$boost-dev" curl jq netcat-openbsd procps gnuplot-nox)
+  "libboost-context$boost-dev" curl jq netcat-openbsd procps gnuplot-nox json-schema-test-suite)
 packages_lint=("clang-tidy-$clang_tidy")
 packages_package=(dpkg-dev file debootstrap systemd-container)
 packages_release=(dpkg-dev file rpm zstd)

@@ -30,6 +30,7 @@ suite migration 'the replacement of a Kafka cluster under load, and the way back
 suite tiered 'tiered storage beside Apache Kafka, on real stores and under faults' 'compat-tests/storage/tiering/run-long "$@"'
 suite released 'the last release beside this tree, and its upgrade in place' 'compat-tests/operations/upgrade/from_release_test.py "$@"'
 suite plugins 'the built-in plug-ins, compared with their real jars' 'compat-tests/plugins/run-with-kafka "$@"'
+suite serializers 'the schema registry with the clients for JavaScript and Go' compat-tests/schemas/serializers_suite.py
 suite keycloak "OAuth and Keycloak's authorizer with a real Keycloak" 'python3 compat-tests/plugins/keycloak/real_server_test.py'
 suite vault 'the keys of encrypted tenants with a real Vault' 'install_packages vault && test_vault'
 suite datadog "Datadog's OpenMetrics check" '/usr/bin/python3 compat-tests/operations/monitoring/datadog_test.py --with-check'

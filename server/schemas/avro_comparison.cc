@@ -76,7 +76,7 @@ class AvroComparison {
   bool reads_fields(const AvroType& reader, const AvroType& writer, const FieldPath& path) {
     bool is_readable = true;
     for (const AvroField& member : reader.fields) {
-      std::set<std::size_t> written;
+      std::multiset<std::size_t> written;
       const auto look_for = [&](std::string_view name) {
         out_.budget.spend();
         if (const auto found = writer.indexes.find(name); found != writer.indexes.end()) written.insert(found->second);
@@ -86,7 +86,7 @@ class AvroComparison {
       if (written.size() == 1) {
         is_readable &= reads(*member.type, *writer.fields[*written.begin()].type, path / member.name);
       } else if (!written.empty()) {
-        is_readable = out_.fail(path / member.name, "its name and aliases match several {} fields", out_.writer);
+        is_readable = out_.fail(path / member.name, "several of its names are in the {} schema", out_.writer);
       } else if (member.default_value == nullptr) {
         is_readable =
             out_.fail(path / member.name, "the field has no default in the {} schema, and is missing in the {} one",

@@ -1,10 +1,8 @@
-// Any bytes as a schema, as a change to a schema, as a payload and as an internal record: the result is an error or
-// JSON.
+// Any bytes as a schema, as a change to a schema, as a payload and as JSON to be encoded.
 #include <boost/json/parse.hpp>
 #include <fuzzer/FuzzedDataProvider.h>
 
-#include "server/client/schemas/internal_records.h"
-#include "server/client/schemas/record_decoder.h"
+#include "server/schemas/comparison.h"
 #include "server/schemas/payload_schema.h"
 #include "wire/codec/base64.h"
 
@@ -19,8 +17,13 @@ constexpr std::string_view kFuzzedSchemas[] = {
     {"type":"int","logicalType":"date"},{"type":"long","logicalType":"timestamp-millis"}]}]})",
     R"(syntax = "proto3"; package p; message M { M a = 1; repeated sint64 b = 2 [packed = true]; repeated float c = 3;
     map<string, M> d = 4; oneof o { E e = 5; bytes f = 6; } google.protobuf.Timestamp g = 7; /* c */
-    google.protobuf.Value h = 8; enum E { A = 0; } message N { repeated double i = 1; } })",
-    "{}"};
+    google.protobuf.Value h = 8; enum E { A = 0; } message N { repeated double i = 1; }
+    google.protobuf.Any j = 9 [(confluent.field_meta) = { tags: ["\x41"] }]; reserved 10 to 12; }
+    import "google/protobuf/timestamp.proto"; import "google/protobuf/struct.proto"; import "google/protobuf/any.proto";
+    service S { rpc G (stream M) returns (M); })",
+    R"({"$schema":"/draft/2020","$id":"a/b","properties":{"a":{"$ref":"#"},"b":{"$ref":"../a/b#/$defs/%61"}},
+    "$defs":{"a":{"oneOf":[{"enum":[1.5,"x"]},{"type":"array","prefixItems":[{"multipleOf":2}],"uniqueItems":true}]}},
+    "patternProperties":{"^c":{"not":{"maxLength":2}}},"if":{"required":["a"]},"unevaluatedProperties":false})"};
 
 void check_fuzzed_json(const std::string& text) {
   boost::json::parse_options options;
@@ -30,27 +33,35 @@ void check_fuzzed_json(const std::string& text) {
   CHECK(!error && text.find('\n') == std::string::npos);
 }
 
+SchemaResult<PayloadSchemaPtr> parse_fuzzed(std::size_t type, std::string_view text) {
+  const SchemaText one{"", std::string(text)};
+  return parse_payload_schema(kFuzzedTypes[type], {&one, 1});
+}
+
 void fuzz_schema(FuzzedDataProvider& input) {
+  using enum PayloadSchema::Form;
   const auto type = input.ConsumeIntegralInRange<std::size_t>(0, 2);
-  const int change = input.ConsumeIntegralInRange(0, 3);
+  const PayloadSchemaPtr original = *parse_fuzzed(type, kFuzzedSchemas[type]);
+  const int change = input.ConsumeIntegralInRange(0, 2);
+  const bool is_descriptor = type == 1 && input.ConsumeBool();
   std::string schema(kFuzzedSchemas[type]);
+  if (is_descriptor) schema = as_text(*wire::from_base64(original->text(serialized)));
   const std::string text = change == 0 ? "" : input.ConsumeRandomLengthString();
   if (change == 1) schema.replace(input.ConsumeIntegralInRange<std::size_t>(0, schema.size()), text.size(), text);
   if (change == 2) schema = text;
-  if (change == 3) schema = wire::to_base64(as_bytes(text));
-  const auto parsed = parse_payload_schema(kFuzzedTypes[type], {&schema, 1});
-  if (!parsed) return;
-  if (const auto decoded = (*parsed)->to_json(as_bytes(input.ConsumeRemainingBytesAsString())))
-    check_fuzzed_json(*decoded);
-}
-
-void fuzz_internal_record(FuzzedDataProvider& input) {
-  using namespace internal_records;
-  const RecordDecoder decoder(input.PickValueInArray({kOffsets, kTransactions, kShareState, kRemoteLog}), nullptr);
-  const std::string key = '\0' + input.ConsumeRandomLengthString(), value = input.ConsumeRemainingBytesAsString();
-  const wire::RecordView record{.key = as_bytes(key), .value = as_bytes(value)};
-  for (const DecodedField& decoded : {decoder.key(record), decoder.value(record)})
-    if (decoded.is_decoded()) check_fuzzed_json(decoded.json);
+  const auto result = parse_fuzzed(type, is_descriptor ? wire::to_base64(as_bytes(schema)) : schema);
+  if (!result) return;
+  const PayloadSchema& parsed = **result;
+  std::ignore = parse_fuzzed(type, parsed.text(input.PickValueInArray({stored, normalized, serialized})));
+  Comparison comparison;
+  parsed.compare_with(*original, comparison);
+  original->compare_with(parsed, comparison);
+  const std::string payload = input.ConsumeRemainingBytesAsString();
+  std::ignore = parsed.check(as_bytes(payload));
+  parsed.record_name(as_bytes(payload));
+  const auto decoded = parsed.to_json(as_bytes(payload));
+  if (decoded) check_fuzzed_json(*decoded);
+  std::ignore = parsed.from_json(decoded ? *decoded : payload);
 }
 
 }  // namespace
@@ -58,6 +69,6 @@ void fuzz_internal_record(FuzzedDataProvider& input) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   FuzzedDataProvider input(data, size);
-  (input.ConsumeBool() ? muir::server::fuzz_internal_record : muir::server::fuzz_schema)(input);
+  muir::server::fuzz_schema(input);
   return 0;
 }

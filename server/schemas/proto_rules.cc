@@ -13,6 +13,8 @@ class ProtoRules {
  public:
   ProtoRules(const ProtoType& file, const ProtoTypes& types) : syntax_(file.syntax), types_(types), visible_{&file} {
     std::set<std::string_view> paths;
+    if (file.options.find("features.field_presence") == "LEGACY_REQUIRED")
+      reject_schema("only a field can be LEGACY_REQUIRED");
     for (const auto& [path, is_public] : file.imports) {
       if (!paths.insert(path).second) reject_schema("{} is imported twice", path);
       if (!add_visible(path) && !path.starts_with("google/"))

@@ -9,6 +9,7 @@ import urllib.parse
 
 from harness.console_node import AUTHORIZER, BEYOND_DOUBLE, MARKUP, WRITABLE, ConsoleNode
 from harness.muir_version import muir_version
+from harness.registry import ENABLED, avro_record
 from operations.console.browser import ENTER, ESCAPE, TAB, Browser, wait_for
 
 browser: Browser
@@ -276,6 +277,42 @@ class Deletions(InBrowser):
         self.wait_for_row("sav*")
         self.submit("Unprotect")
         self.wait_for_row("sav*", is_present=False)
+
+
+class Schemas(InBrowser):
+    def test_versions_are_compared_and_json_is_written(self) -> None:
+        self.format({**WRITABLE, **ENABLED}).start()
+        self.open("schemas")
+        self.submit("Register schema", subject="orders-value", schema=json.dumps(avro_record("Order", id="int") | {"doc": MARKUP}))
+        browser.find("pre", MARKUP)
+        self.submit("New version", schema=json.dumps(avro_record("Order", id="string")))
+        browser.find("dialog .error", "id: the new type string")
+        self.expect_failed_request(400)
+        browser.fill("dialog [name=schema]", json.dumps(avro_record("Order", id="long")))
+        browser.click("dialog button:not([type])")
+        browser.find("del", '"type": "int"')
+        self.assertEqual([text.split() for text in browser.texts("ins")], [["+", '"type":', '"long"']])
+        self.node.create_topic("orders")
+        self.open("topics/orders/messages")
+        browser.click("main button", "Produce")
+        browser.click("dialog [name=kind] option[value=json]")
+        browser.fill("dialog [name=key]", "AB")
+        browser.fill("dialog [name=value]", '{"id": 9007199254740993}')
+        browser.click("dialog button:not([type])")
+        browser.find("tbody tr", '{"id":9007199254740993}')
+        browser.click("[name=key_decoder] option[value=integer]")
+        browser.fill("[name=search]", "740993")
+        browser.click("main form button", "Search")
+        browser.find("tbody tr", "16706")
+        browser.click("aside a", "Schemas")
+        browser.find("tbody tr", "orders-value")
+        browser.call("/back", {})
+        browser.find("tbody tr", "16706")
+        self.assertEqual(browser.run("return document.querySelector('[name=search]').value"), "740993")
+        self.open("schemas/orders-value/1")
+        self.submit("Delete version")
+        browser.find("h1", "Schemas")
+        self.assertEqual(self.node.get("schemas/orders-value")["versions"], [2])
 
 
 class ReadOnly(InBrowser):

@@ -19,7 +19,7 @@ from harness.security.certificate_maker import CertificateMaker
 from harness.tenants.described_client import OPERATIONS, OPERATOR, DescribedClient, rule
 from harness.tenants.hosting import Host
 
-SELF_SERVICE = {**WRITABLE, "muir.admin.tenants.enable": "true"}
+SELF_SERVICE = {**WRITABLE, "muir.schema.registry.enable": "true", "muir.admin.tenants.enable": "true"}
 OTHER_ADDRESS = "127.0.0.2"
 
 
@@ -34,6 +34,7 @@ def changes(name: str) -> dict[tuple[str, str], Any]:
     return {("POST", "topics"): {"name": name}, ("POST", "topics/*/messages"): {"value": name},
             ("POST", "topics/*/partitions"): {"partition_count": 2}, ("PATCH", "topics/*/configs"): {"configs": {"retention.ms": "-1"}},
             ("POST", "groups/*/offsets"): {"to": "earliest", "topic": name}, ("PUT", "users/*"): {"password": "p"},
+            ("POST", "schemas/*"): {"schema": json.dumps({"type": "int", "about": name})},
             ("POST", "acls"): rule(name, name), ("PATCH", "quotas"): {"entity": {"user": name}, "values": {"producer_byte_rate": 1e6}}}
 
 
@@ -51,7 +52,7 @@ def call_every_route(client: DescribedClient, name: str) -> dict[tuple[str, str]
 
 def belongings(client: DescribedClient, name: str) -> list[Any]:
     return [client.get(path) for path in (f"topics/{name}", f"topics/{name}/messages", f"groups/{name}", "users", "acls", "quotas",
-                                          "brokers/1/configs")]
+                                          "brokers/1/configs", f"schemas/{name}")]
 
 
 class OneBroker(unittest.TestCase):
