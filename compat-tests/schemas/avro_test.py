@@ -48,6 +48,8 @@ def generate(choose: Choices, at: str, named: list[str]) -> Any:
 def generate_field(choose: Choices, at: str, named: list[str]) -> dict[str, Any]:
     field = {"type": generate(choose, at, named), "name": choose(f"{at} field", "fffg") + at[-1],
              **choose(f"{at} more", ({}, {}, {"aliases": [f"f{at[-1]}"]}, {"y": 1, "aliases": ["g0"], "order": "ignore", "doc": ""}))}
+    if field["name"] in field.get("aliases", ()) and choose(f"{at} own alias", range(20)):
+        del field["aliases"]
     last = field["type"][-1] if field["type"] and isinstance(field["type"], list) else field["type"]
     if last is not field["type"] and label_of(last) == "map":
         return field  # Java fails when it tries the default {} on a recursive record.
