@@ -2,8 +2,11 @@
 """Protections reject deletions, and deleted topics and records return."""
 
 import shutil
+import subprocess
+import tempfile
 import time
 import unittest
+import unittest.mock
 
 from harness import share_member
 from harness.kafka_messages import EARLIEST
@@ -44,6 +47,19 @@ class Topics(Keeping):
             self.delete("orders")
             m.becomes(lambda: (self.kept(), self.problems()), ([], {}))
             self.refused(words, "topic", "undelete", "orders")
+
+    def test_a_small_topic_returns_on_a_disk_that_is_nearly_full(self) -> None:
+        disk = self.enterContext(tempfile.TemporaryDirectory())
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=500m", "none", disk], check=True)
+        self.addCleanup(subprocess.run, ["umount", "-l", disk], check=True)
+        subprocess.run(["fallocate", "-l", "455M", f"{disk}/ballast"], check=True)
+        with unittest.mock.patch("tempfile.tempdir", disk):
+            self.start()
+        self.fill()
+        self.delete("orders")
+        time.sleep(3)  # The broker checks the room several times.
+        self.topic("undelete", "orders")
+        self.assertEqual(self.values("orders"), ["0=a", "1=b", "2=c"])
 
     def test_a_topic_returns_beside_its_successor_with_offsets_and_outcomes(self) -> None:
         side = self.start(3)
