@@ -62,7 +62,8 @@ def look_ups(stack: contextlib.ExitStack) -> None:
         return False
 
     eventually("both have the schema", register, 600, 0.5, java)
-    for method, path, body in ("GET", "/schemas/ids/1", None), ("GET", "/subjects/s/versions/latest", None), ("POST", "/subjects/s", request_for(ORDER)):
+    for method, path, body in ("GET", "/schemas/ids/1", None), ("GET", "/subjects/s/versions/latest", None), ("POST", "/subjects/s",
+                                                                                                              request_for(ORDER)):
         own, other = microseconds([(pid, functools.partial(one.must, method, root + path, body)) for pid, one, root in servers], 4000)
         print(f"{method} {path}: {own:.0f} µs, Apicurio {other:.0f} µs, ratio {own / other:.2f}")
 
@@ -123,7 +124,8 @@ def validation(stack: contextlib.ExitStack) -> None:
     registry.add("ids-value", ORDER)
 
     def producer(at: Side, topic: str, batch: bytes) -> tuple[int, Callable[[], object]]:
-        return at.nodes[0].process.pid, functools.partial(at.client().must, "Produce", 12, transactional_id=None, acks=-1, timeout_ms=60_000,
+        return at.nodes[0].process.pid, functools.partial(at.client().must, "Produce", 12, transactional_id=None, acks=-1,
+                                                          timeout_ms=60_000,
                                                           topic_data=[{"name": topic, "partition_data": [{"index": 0, "records": batch}]}])
 
     def batch_of(number: int, kind: str, size: int, total: int, is_gzipped: bool = False) -> bytes:
@@ -132,7 +134,8 @@ def validation(stack: contextlib.ExitStack) -> None:
 
     for size, is_gzipped in (1000, False), (100, False), (1000, True):
         batch = batch_of(1, "AVRO", size, 16_000, is_gzipped)
-        off, plain, ids = microseconds([producer(without, "plain", batch), producer(side, "plain", batch), producer(side, "ids", batch)], 200, 35)
+        off, plain, ids = microseconds([producer(without, "plain", batch), producer(side, "plain", batch), producer(side, "ids", batch)],
+                                       200, 35)
         print(f"Produce of 16 kB, records of {size} bytes{', gzip' * is_gzipped}: {off:.1f} µs without a registry, {plain:.1f} µs beside "
               f"a validated topic, {ids:.1f} µs with ids checked ({ids / plain - 1:+.0%})")
     for kind, schema in SCHEMAS.items():

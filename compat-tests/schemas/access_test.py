@@ -42,13 +42,15 @@ class Access(RegistryCase):
         for header in "", basic("reader:wrong"), basic("reader:"), basic("nobody:x"), basic("reader"), "Bearer x", "Basic !":
             self.assertEqual(code_of(self.connect(address, header)), 401, header)
         self.assertEqual([one.add("orders-value", '"int"') for one in (writer, reader)], [2, 2])
-        self.assertEqual((reader.get("/subjects"), len(reader.get("/schemas")), reader.get("/schemas/ids/2/schema")), (["orders-value"], 1, "int"))
+        self.assertEqual((reader.get("/subjects"), len(reader.get("/schemas")), reader.get("/schemas/ids/2/schema")),
+                         (["orders-value"], 1, "int"))
         self.fails(reader.try_add("orders-key", '"int"'), 40301, "Write")
         reference = {"name": "Private", "subject": "private-value", "version": 1}
         for method, path, body in (
                 *(("GET", path, None) for path in ("/schemas/ids/1", "/schemas/ids/1/subjects", "/subjects/private-value/versions/1",
                                                    "/subjects/absent/versions", f"/schemas/guids/{admin.get('/schemas/ids/1')['guid']}")),
-                ("POST", "/compatibility/subjects/private-value/versions", request_for('"int"')), ("DELETE", "/subjects/orders-value", None),
+                ("POST", "/compatibility/subjects/private-value/versions", request_for('"int"')),
+            ("DELETE", "/subjects/orders-value", None),
                 ("POST", "/subjects/orders-key/versions", request_for('"Private"', references=[reference])),
                 ("POST", "/subjects/:.c:orders-key/versions", request_for('"int"')), ("PUT", "/mode", {"mode": "READONLY"}),
                 ("PUT", "/config/orders-value", {"compatibility": "NONE"}), ("PUT", "/config/:.__GLOBAL:", {"compatibility": "NONE"})):
@@ -66,7 +68,8 @@ class Access(RegistryCase):
         issuer.publish("key-1")
         tokens, certificates = (side.add_listener(name, name, "localhost")[1] for name in ("SASL_SSL", "SSL"))
         side.nodes[0].settings |= authority.server("broker").key_settings("PEM") | authority.trust_settings("PEM") | {
-            "ssl.client.auth": "required", "sasl.enabled.mechanisms": "OAUTHBEARER", "sasl.oauthbearer.jwks.endpoint.url": issuer.file.as_uri(),
+            "ssl.client.auth": "required", "sasl.enabled.mechanisms": "OAUTHBEARER",
+            "sasl.oauthbearer.jwks.endpoint.url": issuer.file.as_uri(),
             "sasl.oauthbearer.expected.issuer": Issuer.URL, "sasl.oauthbearer.expected.audience": Issuer.AUDIENCE}
         self.launch()
         for user in "alice", "CN=bob":
@@ -79,6 +82,14 @@ class Access(RegistryCase):
         for client in self.connect(tokens, f"Bearer {issuer.token()}", context), self.connect(certificates, "", context):
             self.assertEqual([client.try_add(subject, '"int"')[0] for subject in ("orders-value", "other-value")], [200, 40301])
 
+    def test_a_password_for_both_mechanisms_works_on_a_listener_with_one(self) -> None:
+        side = self.prepare(1, SCRAM | {"sasl.enabled.mechanisms": "SCRAM-SHA-256"}, has_tenants=True)
+        address = side.add_listener("OWN", "SASL_PLAINTEXT", "localhost")[1]
+        side.nodes[0].settings["muir.tenants.listeners"] = "TENANT,OWN"
+        self.launch()
+        side.muir("tenant", "create", "zenith", "--set=listeners=OWN", "--user", "admin", given="pw")
+        self.assertEqual([code_of(self.connect(address, basic(login))) for login in ("admin:pw", "admin:no")], [200, 401])
+
     def test_nothing_leaks_between_tenants(self) -> None:
         side = self.prepare(1, SCRAM, has_tenants=True)
         authority, address = Authority(self.folder / "ca"), side.add_listener("NAMED", "SASL_SSL", "localhost")[1]
@@ -87,12 +98,14 @@ class Access(RegistryCase):
         side.muir("tenant", "create", "zenith", "--set=server.names=localhost", "--user", "admin", given="pw")
         zenith = self.connect(address, basic("admin:pw"), ssl.create_default_context(cafile=authority.certificate))
         for other in zenith, operator:
-            self.assertEqual([other.add(subject, avro_record(subject[-5:], private="int")) for subject in ("private", "t-value", ":.private:other")],
+            self.assertEqual([other.add(subject, avro_record(subject[-5:], private="int"))
+                              for subject in ("private", "t-value", ":.private:other")],
                              [1, 2, 1])
             other.must("PUT", "/mode", {"mode": "READONLY"})
         self.assertEqual(acme.add("t-value", '"int"'), 1)
         shown = json.dumps([acme.call("GET", path) for path in (
-            "/subjects?deleted=true", "/schemas?subjectPrefix=:*:", "/contexts", "/mode", "/v1/metadata/id", "/schemas/ids/2?subject=t-value",
+            "/subjects?deleted=true", "/schemas?subjectPrefix=:*:", "/contexts", "/mode", "/v1/metadata/id",
+            "/schemas/ids/2?subject=t-value",
             "/schemas/ids/1/versions", f"/schemas/guids/{zenith.get('/schemas/ids/1')['guid']}")])
         side.create_topic("t", configs=IDS)
         shown += self.rejected("t", [framed(2, b"\0")])[0] + self.muir("schema", "list") + self.muir("topic", "protected")
@@ -114,7 +127,8 @@ class Access(RegistryCase):
         self.assertNotIn(b"Confidential", segment.read_bytes())
         self.assertIn("unprotect", self.muir("topic", "delete", "_schemas", "--yes", status=1))
         side.muir("tenant", "delete", "acme", "--yes")
-        eventually("the name is free", lambda: side.try_muir("tenant", "create", "acme", "--set=listeners=TENANT").returncode == 0, pause=0.2)
+        eventually("the name is free", lambda: side.try_muir("tenant", "create", "acme", "--set=listeners=TENANT").returncode == 0,
+                   pause=0.2)
         eventually("the registry is empty", lambda: code_of(registry, "/schemas/ids/1") == 40403)
         self.assertNotIn("_schemas", side.muir("topic", "list") + side.muir("topic", "protected"))
 

@@ -46,10 +46,12 @@ class Api(RegistryCase):
                 (40401, "GET", "/subjects/x/versions", None), (40401, "POST", "/subjects/x", request_for(ONE)),
                 (40402, "GET", "/subjects/s/versions/2", None), (40403, "GET", "/schemas/ids/9", None),
                 (40403, "POST", "/subjects/s", request_for(TWO)), (40408, "GET", "/config/s", None), (40409, "GET", "/mode/s", None),
-                (40901, "POST", "/subjects/s/versions", request_for("{}", "JSON")), (42201, "POST", "/subjects/s/versions", {"schema": ONE}),
+                (40901, "POST", "/subjects/s/versions", request_for("{}", "JSON")),
+            (42201, "POST", "/subjects/s/versions", {"schema": ONE}),
                 (42201, "POST", "/subjects/s/versions", request_for(TWO, version=3)), (42202, "GET", "/subjects/s/versions/0", None),
                 (42203, "PUT", "/config", {"compatibility": "SOME"}), (42204, "PUT", "/mode", {"mode": "x"}),
-                (42205, "POST", "/subjects/s/versions", request_for(TWO, id=7)), (42207, "POST", "/subjects/s/versions", request_for(ONE, id=7)),
+                (42205, "POST", "/subjects/s/versions", request_for(TWO, id=7)),
+            (42207, "POST", "/subjects/s/versions", request_for(ONE, id=7)),
                 (42208, "POST", "/subjects/a%00/versions", request_for(ONE)), (42208, "POST", "/subjects/:.c:/versions", request_for(ONE)),
                 (400, "PUT", "/config", b"{"), (400, "GET", "/subjects?limit=x", None), (404, "GET", "/other", None),
                 (404, "DELETE", "/config/", None), (404, "DELETE", "/subjects/s/versions/", None), (405, "PUT", "/subjects", {})):
@@ -79,22 +81,25 @@ class Api(RegistryCase):
                                 "BACKWARD_TRANSITIVE": "", "FORWARD_TRANSITIVE": "", "FULL_TRANSITIVE": ""}.items():
             registry.must("PUT", "/config/s", {"compatibility": level})
             self.assertEqual(registry.get("/config/s"), {"compatibilityLevel": level})
-            self.assertEqual([kind for kind in ("int", "long", "double") if not registry.problems("s", avro_record(a=kind))], accepted.split())
-        self.assertEqual([registry.must("POST", f"/compatibility/subjects/s/versions/{version}?normalize=true", request_for(avro_record(a="bytes")))
+            self.assertEqual([kind for kind in ("int", "long", "double") if not registry.problems("s", avro_record(a=kind))],
+                             accepted.split())
+        self.assertEqual([registry.must("POST", f"/compatibility/subjects/s/versions/{version}?normalize=true",
+                                        request_for(avro_record(a="bytes")))
                           for version in (1, "latest")], [{"is_compatible": True}, {"is_compatible": False}])
         self.assertEqual(registry.must("DELETE", "/config/s"), {"compatibilityLevel": "FULL_TRANSITIVE"})
         self.assertEqual(registry.get("/config/s?defaultToGlobal=true"), {"compatibilityLevel": "NONE"})
         registry.must("DELETE", "/config")
         self.assertEqual(registry.get("/config"), {"compatibilityLevel": "BACKWARD"})
         registry.add("n", avro_record("Outer", inner=["null", ONE]))
-        self.fails(registry.try_add("n", avro_record("Outer", inner=["null", WRONG])), 40901, "inner.c: the field has no default in the new")
+        self.fails(registry.try_add("n", avro_record("Outer", inner=["null", WRONG])), 40901,
+                   "inner.c: the field has no default in the new")
 
     def test_normalization_ignores_order(self) -> None:
         self.assertEqual(self.registry.add("p", {"type": "string"}), self.registry.add("p", '"string"'))
         for kind in "AVRO", "JSON":
             one, other = ({"type": "string", **dict.fromkeys(keys, 0.3)} for keys in ("xy", "yx"))
             added = self.registry.must("POST", f"/subjects/{kind}/versions?normalize=true", request_for(other, kind))
-            self.assertEqual(added["schema"], json.dumps(one, separators=(",", ":")))
+            self.assertEqual(self.registry.get(f"/schemas/ids/{added['id']}")["schema"], json.dumps(one, separators=(",", ":")))
             self.fails(self.registry.call("POST", f"/subjects/{kind}", request_for(other, kind)), 40403)
             self.assertEqual(self.registry.must("POST", f"/subjects/{kind}?normalize=true", request_for(other, kind)), added)
             self.registry.must("PUT", f"/config/{kind}", {"normalize": True})
@@ -108,8 +113,10 @@ class Api(RegistryCase):
         self.fails(registry.call("DELETE", "/subjects/s/versions/2?permanent=true"), 40407)
         self.assertEqual(registry.must("DELETE", "/subjects/s/versions/latest"), 2)
         self.fails(registry.call("DELETE", "/subjects/s/versions/2"), 40406)
-        self.assertEqual([registry.get(f"/subjects/s/versions?{flag}=true") for flag in ("x", "deleted", "deletedOnly")], [[1], [1, 2], [2]])
-        self.assertEqual(registry.get("/subjects/s/versions/2?deleted=true"), registry.must("POST", "/subjects/s?deleted=true", request_for(TWO)))
+        self.assertEqual([registry.get(f"/subjects/s/versions?{flag}=true") for flag in ("x", "deleted", "deletedOnly")],
+                         [[1], [1, 2], [2]])
+        self.assertEqual(registry.get("/subjects/s/versions/2?deleted=true"),
+                         registry.must("POST", "/subjects/s?deleted=true", request_for(TWO)))
         self.assertEqual((registry.get("/schemas/ids/2/schema"), len(registry.get("/schemas?deleted=true"))), (TWO, 2))
         self.assertEqual((registry.add("s", TWO), registry.get("/subjects/s/versions?deleted=true")), (2, [1, 3]))
         self.assertEqual(registry.must("DELETE", "/subjects/s"), [1, 3])
@@ -123,7 +130,8 @@ class Api(RegistryCase):
     def test_a_reference_keeps_its_target(self) -> None:
         registry = self.registry
         for kind, name, part, whole in (
-                ("AVRO", "R", ONE, avro_record("W", r="R")), ("JSON", "parts/r.json", {"type": "string"}, {"items": {"$ref": "parts/r.json"}}),
+                ("AVRO", "R", ONE, avro_record("W", r="R")),
+            ("JSON", "parts/r.json", {"type": "string"}, {"items": {"$ref": "parts/r.json"}}),
                 ("PROTOBUF", "r.proto", "message R {}", 'import "r.proto"; message W { optional R r = 1; }')):
             registry.add("part", part, kind)
             self.fails(registry.try_add("whole", whole, kind), 42201)
@@ -150,7 +158,8 @@ class Api(RegistryCase):
         for taken in {"id": 100}, {"id": 5, "version": 7}, {}:
             self.fails(registry.try_add("s", TWO, "AVRO", **taken), 42205)
         self.assertEqual([registry.must("DELETE", path)["mode"] for path in ("/mode/open", "/mode")], ["READWRITE", "IMPORT"])
-        self.assertEqual((registry.get("/mode"), registry.add("s", TWO), registry.get("/subjects/s/versions")), ({"mode": "READWRITE"}, 101, [1, 7, 8]))
+        self.assertEqual((registry.get("/mode"), registry.add("s", TWO), registry.get("/subjects/s/versions")),
+                         ({"mode": "READWRITE"}, 101, [1, 7, 8]))
 
     def test_a_context_has_its_own_ids(self) -> None:
         registry = self.registry
@@ -176,7 +185,8 @@ class Api(RegistryCase):
             self.assertEqual(self.registry.try_add("s", ONE)[0], 415 if content == "text/plain" else 200)
         self.assertEqual(self.registry.exchange("HEAD", "/subjects"), (200, b""))
         body = json.dumps(request_for(ONE)).encode()
-        with socket.create_connection((self.registry.connection.host, self.registry.connection.port), 60) as raw, raw.makefile("rb") as replies:
+        with socket.create_connection((self.registry.connection.host, self.registry.connection.port),
+                                      60) as raw, raw.makefile("rb") as replies:
             for byte in b"POST /subjects/s HTTP/1.1\r\nTransfer-Encoding: chunked\r\nExpect: 100-continue\r\n\r\n":
                 raw.sendall(bytes([byte]))
             self.assertIn(b"100 Continue", replies.readline())

@@ -77,7 +77,8 @@ class Avro(RegistryCase):
             pairs |= {(old, new): seed for new in variants if new != old}
             if len(pairs) >= PAIRS_MIN + len(INVALID):
                 break
-        lines = subprocess.check_output(java(HERE / "avro", str(HERE / "avro/Verdicts.java")), input="\n".join(map("\t".join, pairs)), text=True)
+        lines = subprocess.check_output(java(HERE / "avro", str(HERE / "avro/Verdicts.java")), input="\n".join(map("\t".join, pairs)),
+                                        text=True)
         counts: collections.Counter[str] = collections.Counter()
         for ((old, new), seed), line in zip(pairs.items(), lines.splitlines(), strict=True):
             stored = registry.must("POST", f"/subjects/{seed}/versions", request_for(old))["schema"]

@@ -23,7 +23,8 @@ class Commands(RegistryCase):
         self.assertIn("line 2 of standard input: the value does not fit the schema 2: part.m: ", self.muir(
             "produce", "-t", "t", "--value-schema", "latest", "--message", "B", "--key-schema", "part", "-k", "{}", status=1,
             given='{"part":{"n":7}}\n{"part":{"m":7}}'))
-        self.assertEqual(self.muir("consume", "-t", "t", "-e", "--decode", "-K", " ", "--field", "part.n>1 and part.n<9"), '{"n":0} {"part":{"n":7}}\n')
+        self.assertEqual(self.muir("consume", "-t", "t", "-e", "--decode", "-K", " ", "--field", "part.n>1 and part.n<9"),
+                         '{"n":0} {"part":{"n":7}}\n')
         file.write_text("message Part { optional string n = 1; }")
         self.assertIn("Part.n: the new type string", self.muir("schema", "check", "part", file, status=4))
         self.assertIn("NONE", self.muir("schema", "compatibility", "part", "--set", "none"))
@@ -52,6 +53,40 @@ class Commands(RegistryCase):
         end = self.side.end("_schemas")
         self.assertIn("id 4 of late has another schema", self.muir("schema", "import", "--from", url, status=1))
         self.assertEqual(self.side.end("_schemas"), end)
+
+    def test_a_repeated_import_says_what_it_has_changed(self) -> None:
+        source, url = self.start(), f"http://{self.side.bootstrap}"
+        source.add("s", '"int"')
+        copy = self.start()
+        self.muir("schema", "import", "--from", url)
+        copy.must("PUT", "/config", {"compatibility": "NONE"})
+        source.must("DELETE", "/subjects/s")
+        warnings = json.loads(self.muir("schema", "import", "--from", url, "-o", "json"))["warnings"]
+        self.assertRegex(" ".join(warnings), "1 of s is now softly deleted.* from NONE to BACKWARD")
+
+    def test_an_imported_flaw_does_not_block_the_next_version(self) -> None:
+        registry = self.start()
+        fields = [{"name": "a", "type": "string", "default": None}, {"name": "b", "type": "int", "default": 0}]
+        registry.must("PUT", "/mode", {"mode": "IMPORT"})
+        registry.add("s", avro_record() | {"fields": fields[:1]}, id=7)
+        registry.must("DELETE", "/mode")
+        self.assertEqual(registry.add("s", avro_record() | {"fields": fields}), 8)
+        self.fails(registry.try_add("new", avro_record() | {"fields": fields}), 42201, "default")
+
+    def test_all_spellings_of_an_option_are_one_schema(self) -> None:
+        registry = self.start()
+        head = """syntax = "proto3"; package p; import "google/protobuf/descriptor.proto"; message Rule { int32 a = 1; double b = 2; }
+                  extend google.protobuf.FieldOptions { Rule rule = 50001; }"""
+        options = "(rule).b = 2.0, (rule).a = 1", "(p.rule) = {a: 0x1, b: 2}", "(rule).a = 2, (rule).b = 2"
+        self.assertEqual([registry.add("s", f"{head} message M {{ int32 n = 1 [{one}]; }}", "PROTOBUF") for one in options], [1, 1, 2])
+        self.assertEqual(registry.add("s", registry.get("/schemas/ids/1?format=serialized")["schema"], "PROTOBUF"), 1)
+
+    def test_a_windows_file_is_written_without_losing_digits(self) -> None:
+        self.start().add("t-value", ["null", "float", "double"])
+        self.side.create_topic("t")
+        self.muir("produce", "-t", "t", "--value-schema", "latest", given="0.123456789012\r\n\r\n" * 11)
+        self.muir("topic", "delete-records", "t", "--before-offset", "010", "--yes")
+        self.assertEqual(self.muir("consume", "-t", "t", "-e", "--decode"), "0.123456789012\n")
 
     def test_numbers_are_not_taken_for_schema_ids(self) -> None:
         number = self.start().add("t-value", avro_record(state="string"))

@@ -43,7 +43,8 @@ class Faults(RegistryCase):
     def test_no_id_has_two_schemas_and_none_is_lost(self) -> None:
         make_bridge()
         machines = [self.enterContext(contextlib.closing(NetworkedMachine(number))) for number in (1, 2, 3)]
-        cluster = Cluster(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())), ENABLED | QUICK | {"muir.shards": "2"}, machines=machines)
+        cluster = Cluster(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())), ENABLED | QUICK | {"muir.shards": "2"},
+                          machines=machines)
         self.enterContext(cluster)
         seed, stop = int(os.environ.get("SEED", random.randrange(10**6))), threading.Event()
         print("seed", seed)
@@ -103,7 +104,8 @@ class Faults(RegistryCase):
         registry = self.start(3, PATIENT | {"min.insync.replicas": "1"})
         for name, replica, configs in ("_schemas", 3, {"cleanup.policy": "compact"}), ("t", 1, IDS):
             self.client.must("CreateTopics", topics=[{
-                "name": name, "num_partitions": -1, "replication_factor": -1, "assignments": [{"partition_index": 0, "broker_ids": [replica]}],
+                "name": name, "num_partitions": -1, "replication_factor": -1,
+                "assignments": [{"partition_index": 0, "broker_ids": [replica]}],
                 "configs": [{"name": key, "value": value} for key, value in configs.items()]}])
             self.side.end(name)
         registry.add("t-value", '"int"')

@@ -16,9 +16,12 @@ SCALARS = [None, True, 0, 1, 2, 2.5, 6, "", "a", "ab", "bcd"]
 DOCUMENTS = [*SCALARS, [], {}, [[1]], {"a": {"a": 1}}, {"a": []}, {"a": 1, "b": 1, "ab": 1}, *([one] for one in SCALARS),
              *({key: one} for key in ("a", "b", "ab") for one in SCALARS),
              *(made for one, other in itertools.product((1, "a", None), repeat=2) for made in ([one, other], {"a": one, "b": other}))]
-KEYWORDS = {"type": ["string", "integer", "number", "object", "object", "array", ["null", "string"]], "enum": [[1], [1, "a"], [1.0, "a", {}]],
-            "const": [1, "a"], "minimum": [0, 2], "exclusiveMaximum": [2, 6], "multipleOf": [2, 6, 0.5], "minLength": [1, 2], "maxLength": [1, 2],
-            "pattern": ["^a", "b"], "minItems": [0, 2], "uniqueItems": [True, False], "required": [["a"], ["b"], []], "maxProperties": [1, 2],
+KEYWORDS = {"type": ["string", "integer", "number", "object", "object", "array", ["null", "string"]],
+            "enum": [[1], [1, "a"], [1.0, "a", {}]],
+            "const": [1, "a"], "minimum": [0, 2], "exclusiveMaximum": [2, 6], "multipleOf": [2, 6, 0.5], "minLength": [1, 2],
+            "maxLength": [1, 2],
+            "pattern": ["^a", "b"], "minItems": [0, 2], "uniqueItems": [True, False], "required": [["a"], ["b"], []],
+            "maxProperties": [1, 2],
             "dependentRequired": [{"a": ["b"]}, {"b": ["a"]}], "maxContains": [1, 2]}
 WITH_SCHEMA = ["items", "contains", "additionalProperties", "propertyNames", "not", "if", "then", "else", "unevaluatedProperties"]
 WITH_LIST = ["allOf", "anyOf", "oneOf", "prefixItems"]
@@ -58,7 +61,8 @@ class JsonSchema(RegistryCase):
         return [index not in reasons for index in range(len(documents))]
 
     def test_the_suite_passes(self) -> None:
-        remotes = {f"http://localhost:1234/{file.relative_to(SUITE / 'remotes')}": file.read_text() for file in SUITE.glob("remotes/**/*.json")}
+        remotes = {f"http://localhost:1234/{file.relative_to(SUITE / 'remotes')}": file.read_text()
+                   for file in SUITE.glob("remotes/**/*.json")}
         for draft in 4, 6, 7:
             remotes[f"http://json-schema.org/draft-0{draft}/schema"] = json.dumps(getattr(jsonschema, f"Draft{draft}Validator").META_SCHEMA)
         references = [{"name": name, "subject": f"remote{index}", "version": 1} for index, name in enumerate(remotes)]
@@ -94,11 +98,13 @@ class JsonSchema(RegistryCase):
         text, null = {"type": "string"}, {"type": "null"}
         events = [{"type": "object", "properties": {name: text}, "required": [name]} for name in "ab"]
         for number, (narrow, wide) in enumerate((
-                ({"type": "integer"}, {"type": "number"}), ({"maximum": 1}, {"maximum": 2}), ({"pattern": "a"}, {}), ({"enum": [1]}, {"enum": [1, 2]}),
+                ({"type": "integer"}, {"type": "number"}), ({"maximum": 1}, {"maximum": 2}), ({"pattern": "a"}, {}),
+            ({"enum": [1]}, {"enum": [1, 2]}),
                 ({"multipleOf": 4}, {"multipleOf": 2}), ({"uniqueItems": True}, {}), ({"dependencies": {"a": ["b"]}}, {}),
                 (text, {"oneOf": [null, text]}), ({"anyOf": [text]}, {"anyOf": [null, text]}), ({"oneOf": events[:1]}, {"oneOf": events}),
                 ({"allOf": [text, {"minLength": 1}]}, {"allOf": [text]}), ({"required": ["a"]}, {}), (closed(), {"type": "object"}),
-                ({"items": [text], "additionalItems": False}, {"items": [text]}), ({"properties": {"a": text}}, {}), (closed(), closed(a=text)),
+                ({"items": [text], "additionalItems": False}, {"items": [text]}), ({"properties": {"a": text}}, {}),
+            (closed(), closed(a=text)),
                 (closed(), closed(a={"default": 1}) | {"required": ["a"]}))):
             self.registry.add(str(number), narrow, "JSON")
             self.registry.add(str(number), wide, "JSON")

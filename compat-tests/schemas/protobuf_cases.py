@@ -20,7 +20,8 @@ from schemas.variation import FIRST_SEED, Choices
 
 INCLUDES = [pathlib.Path(str(importlib.resources.files("grpc_tools")), "_proto"), pathlib.Path(*google.type.__path__).parents[1]]
 SAMPLES = {file.stem: file.read_text() for file in sorted(HERE.glob("protos/*.proto"))}
-VALUES = {"int32": 1, "uint64": 1, "bool": True, "E": 1, "sint32": 1, "sint64": 1, "string": "x", "bytes": "eA==", "fixed32": 1, "sfixed32": 1,
+VALUES = {"int32": 1, "uint64": 1, "bool": True, "E": 1, "sint32": 1, "sint64": 1, "string": "x", "bytes": "eA==", "fixed32": 1,
+          "sfixed32": 1,
           "float": 1, "fixed64": 1, "A": {"a": 1}, "B": {"b": "x"}}
 
 
@@ -30,7 +31,8 @@ def generate(choose: Choices) -> tuple[str, list[dict[str, object]]]:
     records: list[dict[str, object]] = [{}]
     members: dict[str, list[dict[str, object]]] = {}
     for number in (one for one in range(1, 6) if choose(f"{one} has", (1, 1, 0))):
-        kind, label = choose(f"{number} type", [*VALUES]), choose(f"{number} label", ("optional", "optional", "required", "repeated", "x", "x", "y"))
+        kind, label = choose(f"{number} type", [*VALUES]), choose(f"{number} label",
+                                                                  ("optional", "optional", "required", "repeated", "x", "x", "y"))
         lines[label if label in lines else ""].append(f"{'' if label in lines else label} {kind} f{number} = {number};")
         value = {f"f{number}": [VALUES[kind]] if label == "repeated" else VALUES[kind]}
         members.setdefault(label if label in lines else str(number), [] if label == "required" else [{}]).append(value)
@@ -51,7 +53,8 @@ class Protobuf(RegistryCase):
         saved = os.dup(2)
         with open(self.folder / "errors", "w") as errors:
             os.dup2(errors.fileno(), 2)
-            status = protoc.main(["", *(f"-I{one}" for one in (self.folder, *INCLUDES)), f"-o{self.folder}/set", "--include_imports", "default"])
+            status = protoc.main(["", *(f"-I{one}" for one in (self.folder, *INCLUDES)), f"-o{self.folder}/set", "--include_imports",
+                                  "default"])
         os.dup2(saved, 2)
         os.close(saved)
         return None if status else descriptor_pb2.FileDescriptorSet.FromString((self.folder / "set").read_bytes()).file
@@ -63,7 +66,8 @@ class Protobuf(RegistryCase):
         return message_factory.GetMessageClass(pool.FindMessageTypeByName(name))
 
     def test_texts_and_descriptors_are_those_of_protoc(self) -> None:
-        public = {file.stem: re.sub(r"package google.\w+;", "package copy;", file.read_text()) for file in INCLUDES[1].glob("google/type/*.proto")}
+        public = {file.stem: re.sub(r"package google.\w+;", "package copy;", file.read_text())
+                  for file in INCLUDES[1].glob("google/type/*.proto")}
         self.assertGreater(len(public), 15)
         for name, text in (SAMPLES | public).items():
             with self.subTest(name):

@@ -26,9 +26,11 @@ def serializers(kind: str, client: Any, record: dict[str, Any], settings: dict[s
         return {name: text if isinstance(value, str) else number for name, value in record.items()}
 
     if kind == "avro":
-        return AvroSerializer(client, json.dumps(avro_record(**types("string", ["null", "int"]))), conf=settings), AvroDeserializer(client), record
+        return AvroSerializer(client, json.dumps(avro_record(**types("string", ["null", "int"]))),
+                              conf=settings), AvroDeserializer(client), record
     if kind == "json":
-        schema = {"title": "R", "type": "object", "properties": types({"type": "string"}, {"type": "integer"}), "additionalProperties": False}
+        schema = {"title": "R", "type": "object", "properties": types({"type": "string"}, {"type": "integer"}),
+                  "additionalProperties": False}
         return JSONSerializer(json.dumps(schema), client, conf=settings), JSONDeserializer(None, schema_registry_client=client), record
     pool = descriptor_pool.DescriptorPool()
     fields = [{"name": name, "type": one, "number": number, "label": 1} for number, (name, one) in enumerate(types(9, 5).items(), 1)]
@@ -43,7 +45,8 @@ class Python(RegistryCase):
     def evolve(self, kind: str, topic: str, settings: dict[str, Any]) -> None:
         address = self.side.client_bootstrap
         self.side.create_topic(topic, configs=PAYLOADS)
-        writing, reading = (SchemaRegistryClient({"url": f"http://{address}"}) for _ in range(2))
+        writing = SchemaRegistryClient({"url": f"http://{address}"})
+        reading = SchemaRegistryClient({"url": f"http://{address}"}) if address != self.side.bootstrap else writing  # Then one cache.
         producer = Producer({"bootstrap.servers": address})
         consumer = Consumer({"bootstrap.servers": address, "group.id": "g", "enable.auto.commit": False, "fetch.wait.max.ms": 10})
         self.addCleanup(consumer.close)
@@ -74,7 +77,8 @@ class Python(RegistryCase):
         self.start()
         client = SchemaRegistryClient({"url": f"http://{self.side.bootstrap}"})
         for logical, kind, read, text in (
-                ("date", "int", datetime.date.fromisoformat, "1969-04-01"), ("time-millis", "int", datetime.time.fromisoformat, "09:26:53.589"),
+                ("date", "int", datetime.date.fromisoformat, "1969-04-01"),
+            ("time-millis", "int", datetime.time.fromisoformat, "09:26:53.589"),
                 ("time-micros", "long", datetime.time.fromisoformat, "23:59:59.000001"), ("uuid", "string", uuid.UUID, str(uuid.uuid4())),
                 ("timestamp-micros", "long", datetime.datetime.fromisoformat, "1969-03-14T09:26:53.589Z"),
                 ("local-timestamp-millis", "long", datetime.datetime.fromisoformat, "2026-03-14T09:26:53"),

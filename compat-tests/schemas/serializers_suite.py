@@ -45,7 +45,8 @@ class Serializers(RegistryCase):
 
     def test_go(self) -> None:
         for broker in self.brokers():
-            step(toolchains.go(), "run", "-mod=readonly", ".", broker, cwd=HERE / "go", env={**os.environ, "GOTOOLCHAIN": "local", "CGO_ENABLED": "0"})
+            step(toolchains.go(), "run", "-mod=readonly", ".", broker, cwd=HERE / "go",
+                 env={**os.environ, "GOTOOLCHAIN": "local", "CGO_ENABLED": "0"})
 
 
 if __name__ == "__main__":

@@ -87,6 +87,17 @@ class Topic(RegistryCase):
         self.restart()
         self.assertEqual(registry.get("/schemas/ids/1/schema"), "int")
 
+    def test_the_ids_of_a_deleted_topic_are_not_reused_while_it_can_return(self) -> None:
+        registry = self.start(1, {"muir.undelete.retention.ms": "3600000"})
+        registry.add("a", '"int"')
+        self.muir("topic", "unprotect", "_schemas")
+        self.muir("topic", "delete", "_schemas", "--yes")
+        eventually("the deletion", lambda: registry.call("GET", "/subjects") == (200, []))
+        self.fails(registry.try_add("b", '"long"'), 42205, "undelete")
+        self.muir("topic", "undelete", "_schemas")
+        eventually("the registration", lambda: registry.try_add("b", '"long"')[0] == 200)
+        self.assertEqual([registry.get(f"/schemas/ids/{n}/schema") for n in (1, 2)], ["int", "long"])
+
     def test_a_failed_creation_names_its_setting(self) -> None:
         self.fails(self.start(1, {"offsets.topic.replication.factor": "3"}).try_add("s", '"int"'), 50001, "replication.factor")
 

@@ -23,7 +23,8 @@ class Validation(RegistryCase):
         for is_gzipped, size in (False, 1), (True, 1), (True, 300_000):
             good = framed(own, bytes(size))
             reasons = self.rejected("t", [good, b"text", good, framed(other, b""), framed(99, b""), b""], is_gzipped=is_gzipped)
-            self.assertEqual((list(reasons), reasons[3]), ([1, 3, 4, 5], "Invalid value: the schema 2 is not registered under the subject t-value"))
+            self.assertEqual((list(reasons), reasons[3]),
+                             ([1, 3, 4, 5], "Invalid value: the schema 2 is not registered under the subject t-value"))
             self.assertEqual(self.rejected("t", [good], is_gzipped=is_gzipped, key=framed(other, b"")), {})
         self.assertIn("Invalid key", self.rejected("t", [framed(own, b"")], key=b"k")[0])
         self.assertEqual(self.produce("t", [b"x"], crc=1).error_code, "CORRUPT_MESSAGE")
@@ -41,11 +42,14 @@ class Validation(RegistryCase):
 
     def test_the_strategies_use_the_name_of_the_record(self) -> None:
         registry = self.start(has_tenants=True)
-        for topic, prefix, strategy in ("a", "", "RecordNameStrategy"), ("b", "b-", "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy"):
+        for topic, prefix, strategy in ("a", "", "RecordNameStrategy"), ("b", "b-",
+                                                                         "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy"):
             self.side.create_topic(topic, configs=IDS | {"confluent.value.subject.name.strategy": strategy})
             proto = registry.add(f"{prefix}p.B", "package p; message A {} message B {}", "PROTOBUF")
-            values = [framed(registry.add(f"{prefix}n.R", avro_record("n.R")), b""), framed(registry.add(f"{prefix}T", {"title": "T"}, "JSON"), b""),
-                      framed(proto, b"\2\2"), framed(proto, b"\0"), framed(proto, b"\2\2"), framed(registry.add(f"{topic}-value", '"int"'), b"")]
+            values = [framed(registry.add(f"{prefix}n.R", avro_record("n.R")), b""),
+                      framed(registry.add(f"{prefix}T", {"title": "T"}, "JSON"), b""),
+                      framed(proto, b"\2\2"), framed(proto, b"\0"), framed(proto, b"\2\2"),
+                      framed(registry.add(f"{topic}-value", '"int"'), b"")]
             self.assertEqual([list(self.rejected(topic, values)) for _ in range(2)], [[3, 5]] * 2)
 
     def test_a_wrong_payload_names_its_field(self) -> None:
@@ -54,7 +58,8 @@ class Validation(RegistryCase):
         self.side.create_topic("t", configs=PAYLOADS)
         doubling = {str(number): {"allOf": [{"$ref": f"#/$defs/{number + 1}"}] * 2} for number in range(40)} | {"40": True}
         for kind, schema, good, bad in (
-                ("AVRO", avro_record(a="string", b="boolean"), b"\2x\1", {b"\2\xff\1": "a: ", b"\2x\2": "b: ", b"\2x": "ends early", b"\0\0\0": "longer"}),
+                ("AVRO", avro_record(a="string", b="boolean"), b"\2x\1",
+                 {b"\2\xff\1": "a: ", b"\2x\2": "b: ", b"\2x": "ends early", b"\0\0\0": "longer"}),
                 ("AVRO", {"type": "array", "items": "null"}, b"\2\0", {varint(2**60): "too complex"}),
                 ("PROTOBUF", "message M { required int32 a = 1; optional M m = 2; }", b"\0\x08\1",
                  {b"\0\x08\1\x12\0": "m.a: the required", b"\0\x0a\0": "a: ", b"\0\x08\1\x18\1": "no field 3", b"\0\x08": "malformed"}),

@@ -10,8 +10,8 @@ from source_tree import SourceTree
 
 TESTS = "compat-tests"
 HARNESS = "harness"
-FOLDERS = {HARNESS, "bench", "clients", "faults", "install", "operations", "plugins", "protocol", "proxy", "security", "storage",
-           "tenants", "tidy"}
+FOLDERS = {HARNESS, "bench", "clients", "faults", "install", "operations", "plugins", "protocol", "proxy", "schemas", "security",
+           "storage", "tenants", "tidy"}
 # These are no packages.  Their scripts import the files beside them by name, and nothing else imports those.
 PLAIN_FOLDERS = {"bench", "tidy", "clients/ecosystem/python", "faults/simulation/mutants"}
 # The client repeats a request with a growing pause, and tells its observer which exchange is the last.

@@ -107,7 +107,9 @@ class PartCheck {
 }  // namespace
 
 BatchVerdict BatchCheck::run(const RegistryView& view, ByteView batch, bool is_on_shard) const {
-  static thread_local wire::Decompressor decompressor;
+  static thread_local wire::Decompressor of_shard;
+  std::optional<wire::Decompressor> of_call;  // Its buffer may become too large to keep.
+  wire::Decompressor& decompressor = is_on_shard ? of_shard : of_call.emplace();
   if (is_on_shard && (rules.key.checks_payload || rules.value.checks_payload)) return {.needs_thread = true};
   const auto header = wire::BatchView::parse(batch);
   if (!header || !header->compression_is_known()) return {};

@@ -166,6 +166,10 @@ constexpr RegistryRoute kReadingRoutes[] = {
     {"GET", "subjects/*/versions/*", get_version},
     {"GET", "subjects/*/versions/*/schema", [](RegistryRequest& request) { return get_version(request).at("schema"); }},
     {"GET", "subjects/*/versions/*/referencedby", list_referrers},
+    {"GET", "subjects/*/metadata",
+     [](RegistryRequest&) -> json::value {
+       reject_call(RegistryCode::not_permitted, "A look-up by metadata is not supported");
+     }},
     {"GET", "contexts", list_contexts},
     {"GET", "v1/metadata/id", describe_scope},
     {"GET", "v1/metadata/version",

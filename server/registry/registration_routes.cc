@@ -57,13 +57,24 @@ class Candidate {
     return out;
   }
 
+  // Clients cache the response under its text, and expect their own form of it.
   json::value add() {
+    const std::string given = schema_.text;
+    json::object out = request_.response_of(find_or_add());
+    out["schema"] = given;
+    return out;
+  }
+
+ private:
+  using Form = PayloadSchema::Form;
+
+  StoredSchemaPtr find_or_add() {
     const Versions live = request_.versions_of(subject_, false), all = request_.versions_of(subject_, true);
     Versions fitting = live;
     std::erase_if(fitting, [this](const auto& one) {
       return (schema_.id > 0 && one->id != schema_.id) || (schema_.version > 0 && one->version != schema_.version);
     });
-    if (const StoredSchemaPtr known = find_in(fitting)) return request_.response_of(known);
+    if (StoredSchemaPtr known = find_in(fitting)) return known;
     request_.require(SubjectAccess::write, subject_);
     request_.require_writable(subject_);
     if (all.size() >= kVersionsMax || (!all.empty() && all.back()->version == INT32_MAX))
@@ -77,11 +88,8 @@ class Candidate {
       prepare_version(live, all);
     }
     request_.decision.records.push_back(RegistryRecord::of(schema_));
-    return request_.response_of(std::make_shared<const StoredSchema>(schema_));
+    return std::make_shared<const StoredSchema>(schema_);
   }
-
- private:
-  using Form = PayloadSchema::Form;
 
   void check_size() const {
     if (schema_.memory_bytes() > kSchemaBytesMax)
@@ -92,7 +100,9 @@ class Candidate {
     request_.leave_shard();
     const auto texts = texts_of(request_.state, schema_);
     const auto result = texts ? parse_payload_schema(schema_.type, *texts) : texts.error();
-    if (!result) reject_schema("{}", result.error().message);
+    if (!result)
+      reject_schema("{}{}", result.error().message,
+                    request_.body().contains("schemaType") ? "" : " (read as Avro, since schemaType is missing)");
     return *result;
   }
 
@@ -129,8 +139,17 @@ class Candidate {
     return std::string(json_members::text(metadata.get_object()["properties"], property));
   }
 
+  // A flaw that another registry has accepted does not block the next version.
+  void reject_new_flaw(const Versions& versions) {
+    if (parsed().flaw().empty()) return;
+    if (!versions.empty()) {
+      if (const auto old = request_.parse(versions.back()); old && (*old)->flaw() == parsed().flaw()) return;
+    }
+    reject_schema("{}", parsed().flaw());
+  }
+
   std::vector<std::string> problems_with(Versions versions) {
-    if (!parsed().flaw().empty()) reject_schema("{}", parsed().flaw());
+    reject_new_flaw(versions);
     const json::object config = request_.config_of(subject_);
     const std::string_view level = json_members::text(config, "compatibilityLevel"),
                            property = json_members::text(config, "compatibilityGroup");
@@ -211,7 +230,10 @@ class Candidate {
   void prepare_import() {
     request_.require(SubjectAccess::configure, "");
     if (schema_.id <= 0)
-      reject_call(RegistryCode::not_permitted, "Subject {} is in the mode IMPORT, so a schema needs its id", subject_);
+      reject_call(RegistryCode::not_permitted,
+                  "Subject {} or the registry is in the mode IMPORT, so a schema needs its id. If `muir schema import` "
+                  "was interrupted, run it again",
+                  subject_);
     parsed();
     if (const auto known = request_.state.with_id(context_of(subject_), schema_.id); !known.empty()) {
       const StoredSchemaPtr twin = find_in({known.front().second});

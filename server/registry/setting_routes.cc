@@ -26,7 +26,7 @@ std::string_view chosen_word(const json::object& body, std::string_view key, std
                              RegistryCode code) {
   for (const std::string_view word : words)
     if (equals_ignoring_case(word, json_members::text(body, key))) return word;
-  reject_call(code, "\"{}\" must be one of {}", key, fmt::to_string(fmt::join(words, ", ")));
+  reject_call(code, "The member \"{}\" must be present, and one of {}", key, fmt::to_string(fmt::join(words, ", ")));
 }
 
 void store_setting(RegistryRequest& request, std::string_view type, const std::string& subject, json::value value) {

@@ -33,8 +33,10 @@ class AvroEncoder {
     if (add_scalar(type, value)) return true;
     const std::string_view wanted =
         type.logical == Logical::none ? type.label() : json_members::text(*type.source, "logicalType");
-    return fail(path,
-                fmt::format("the value does not fit the type {}{}", wanted, wanted == "bytes" ? " in base64" : ""));
+    return fail(path, fmt::format("the value does not fit the type {}{}", wanted,
+                                  wanted == "bytes"                                    ? " in base64"
+                                  : wanted == "decimal" || wanted.ends_with("-millis") ? ", or has too many digits"
+                                                                                       : ""));
   }
 
   // A default has no logical types, and its bytes are the code points of a string.
@@ -76,6 +78,9 @@ class AvroEncoder {
       const auto named = type.indexes.find(object->begin()->key());
       if (named != type.indexes.end() && fits(named->second, object->begin()->value())) return true;
     }
+    if (const auto wide = type.indexes.find("double");
+        !is_default_ && value.is_double() && wide != type.indexes.end() && type.indexes.contains("float"))
+      return fits(wide->second, value);
     for (std::size_t i = 0; i < type.parts.size(); ++i)
       if ((type.parts[i]->kind == Kind::null) == value.is_null() && fits(i, value)) return true;
     const bool has_one_choice = !value.is_null() && type.parts.size() - type.indexes.count("null") == 1;

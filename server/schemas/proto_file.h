@@ -10,7 +10,7 @@ ProtoType& read_proto_text(std::string_view text, ProtoTypes& types);
 ProtoType& read_proto_descriptor(std::string_view bytes, ProtoTypes& types);
 
 // The rest needs resolved types.
-std::string print_proto_text(const ProtoType& file, bool normalizes);
+std::string print_proto_text(const ProtoType& file, const ProtoTypes& types, bool normalizes);
 std::string write_proto_descriptor(const ProtoType& file, const ProtoTypes& types);
 
 // Returns the first rule of protoc that the file breaks, or an empty text.

@@ -1,6 +1,7 @@
 #include "server/schemas/proto_options.h"
 
 #include <bit>
+#include <map>
 
 #include <fmt/format.h>
 
@@ -49,10 +50,20 @@ class OptionDecoder {
       budget_.spend(name.size() + text.size());
       found.push_back({name, std::move(text)});
     };
+    std::multimap<std::int64_t, ProtoValue> values;
     while (!rest.empty()) {
-      ProtoValue value = take_proto_value(rest);
+      const ProtoValue value = take_proto_value(rest);
+      values.emplace(value.number, value);
+    }
+    for (auto next = values.begin(); next != values.end();) {
+      auto [number, value] = *next++;
       const ProtoField* const member = types_.find_field(type, value.number);
       if (member == nullptr || member->kind == ProtoField::Kind::unknown) continue;
+      std::string merged;  // The parts of a message that is not repeated.
+      while (member->is_message() && !member->is_repeated() && next != values.end() && next->first == number) {
+        if (merged.empty()) merged = value.bytes;
+        value.bytes = merged.append(next++->second.bytes);
+      }
       if (member->key == "features" && path.parent == nullptr) {
         for (const ProtoOption& one : fields_of(*member->type, value.bytes, path / ""))
           if (is_identifier(one.name)) add("features." + one.name, one.text);
@@ -142,6 +153,23 @@ std::string encode_proto_option(const ProtoOption& option, const ProtoType& owne
     return "";
   return OptionEncoder(option.name + '=' + option.text, owner.name, types)
       .read_field(options_type(owner, is_of_field), {});
+}
+
+std::vector<ProtoOption> normalized_proto_options(const std::vector<ProtoOption>& options, const ProtoType& owner,
+                                                  bool is_of_field, const ProtoTypes& types) {
+  try {
+    ProtoOptions normal;
+    for (const ProtoOption& one : options) {
+      if (one.name.starts_with('('))
+        normal.encoded += encode_proto_option(one, owner, is_of_field, types);
+      else
+        normal.list.push_back(one);
+    }
+    OptionDecoder(types).decode(normal, owner, is_of_field);
+    return std::move(normal.list);
+  } catch (const SchemaError&) {
+    return options;  // The schema does not define one of them.
+  }
 }
 
 void check_proto_constant(const ProtoField& member, std::string_view text, const ProtoTypes& types) {

@@ -16,4 +16,8 @@ std::string encode_proto_option(const ProtoOption& option, const ProtoType& owne
 // Throws unless `text` is a constant of the field's type.
 void check_proto_constant(const ProtoField& member, std::string_view text, const ProtoTypes& types);
 
+// Gives `(rule).min = 1` and `(rule) = {min: 1}` the same form.
+std::vector<ProtoOption> normalized_proto_options(const std::vector<ProtoOption>& options, const ProtoType& owner,
+                                                  bool is_of_field, const ProtoTypes& types);
+
 }  // namespace muir::server

@@ -4,6 +4,7 @@
 
 #include "server/schemas/proto_file.h"
 #include "server/schemas/proto_lexer.h"
+#include "server/schemas/proto_options.h"
 
 namespace muir::server {
 
@@ -13,7 +14,8 @@ namespace {
 // of maps.
 class ProtoPrinter {
  public:
-  ProtoPrinter(const ProtoType& file, bool normalizes) : file_(file), normalizes_(normalizes) {}
+  ProtoPrinter(const ProtoType& file, const ProtoTypes& types, bool normalizes)
+      : file_(file), types_(types), normalizes_(normalizes) {}
 
   std::string print() {
     line("{} = \"{}\";", file_.syntax.starts_with("proto") ? "syntax" : "edition", file_.syntax);
@@ -50,7 +52,9 @@ class ProtoPrinter {
     line("}}");
   }
 
-  std::vector<std::string> assignments(std::vector<ProtoOption> options) const {
+  std::vector<std::string> assignments(std::vector<ProtoOption> options, const ProtoType& owner,
+                                       bool is_of_field) const {
+    if (normalizes_) options = normalized_proto_options(options, owner, is_of_field, types_);
     if (normalizes_) std::ranges::stable_sort(options, {}, &ProtoOption::name);
     std::vector<std::string> texts;
     texts.reserve(options.size());
@@ -76,7 +80,7 @@ class ProtoPrinter {
   }
 
   void print_body(const ProtoType& type) {
-    for (const std::string& text : assignments(type.options.list)) line("option {};", text);
+    for (const std::string& text : assignments(type.options.list, type, false)) line("option {};", text);
     print_ranges("reserved", type.reserved, type.role == Role::enumeration ? INT32_MAX : kProtoNumberMax);
     for (const std::string& name : type.reserved_names)
       line("reserved {};", file_.syntax.starts_with("proto") || !is_identifier(name) ? proto_literal(name) : name);
@@ -173,7 +177,7 @@ class ProtoPrinter {
       return one.name == "json_name" && one.text == proto_literal(camel_case(member.name));
     });
     std::string tail = fmt::format("= {}", member.number);
-    if (!options.empty()) tail += fmt::format(" [{}]", fmt::join(assignments(std::move(options)), ", "));
+    if (!options.empty()) tail += fmt::format(" [{}]", fmt::join(assignments(std::move(options), owner, true), ", "));
     if (owner.role == Role::enumeration) return line("{} {};", member.name, tail);
     if (!defines_type(member)) return line("{}{} {} {};", label, type_text(member), member.name, tail);
     if (!member.is_map())
@@ -182,6 +186,7 @@ class ProtoPrinter {
   }
 
   const ProtoType& file_;
+  const ProtoTypes& types_;
   const bool normalizes_;
   std::string out_;
   std::size_t depth_ = 0;
@@ -191,6 +196,8 @@ class ProtoPrinter {
 
 }  // namespace
 
-std::string print_proto_text(const ProtoType& file, bool normalizes) { return ProtoPrinter(file, normalizes).print(); }
+std::string print_proto_text(const ProtoType& file, const ProtoTypes& types, bool normalizes) {
+  return ProtoPrinter(file, types, normalizes).print();
+}
 
 }  // namespace muir::server

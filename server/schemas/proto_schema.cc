@@ -37,7 +37,7 @@ std::vector<SchemaText> without_descriptors(std::span<const SchemaText> given) {
   types.resolve();
   for (ProtoType& type : types.all()) decode_proto_options(type, types);
   for (std::size_t bytes = 0; const auto& [one, file] : descriptors) {
-    one->text = print_proto_text(*file, false);
+    one->text = print_proto_text(*file, types, false);
     bytes += one->text.size();
     if (bytes > 2 * kSchemaBytesMax) reject_schema("its text is too large");
   }
@@ -85,7 +85,7 @@ ProtoSchema::ProtoSchema(std::span<const SchemaText> texts) {
 
 std::string ProtoSchema::text(Form form) const {
   if (form == Form::serialized) return wire::to_base64(as_bytes(write_proto_descriptor(*file_, types_)));
-  return print_proto_text(*file_, form == Form::normalized);
+  return print_proto_text(*file_, types_, form == Form::normalized);
 }
 
 const ProtoType* ProtoSchema::find_message(ByteView& payload) const {

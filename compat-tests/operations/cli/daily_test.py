@@ -32,7 +32,8 @@ class Daily(unittest.TestCase):
 
     def test_a_search_finds_escaped_text(self) -> None:
         self.muir("produce", "-t", "t", given="\n".join((json.dumps("Müller 😀"), r'"\/cart R\u0026D"', json.dumps(json.dumps("東京")))))
-        for offset, *condition in ("0", "--text", "müller 😀", "-i"), ("1", "--text", "R&D"), ("1", "--regex", '^"/c'), ("2", "--text", "東京"):
+        for offset, *condition in ("0", "--text", "müller 😀", "-i"), ("1", "--text", "R&D"), ("1", "--regex", '^"/c'), ("2", "--text",
+                                                                                                                        "東京"):
             self.assertEqual(self.muir("consume", "-t", "t", "-e", "-f", "%o", *condition), offset)
 
     def test_times_shifts_and_deletions(self) -> None:
@@ -44,7 +45,8 @@ class Daily(unittest.TestCase):
         reset = ("group", "reset-offsets", "g", "-t", "t", "--execute", "-o", "json")
         self.assertIn("no offsets", self.side.try_muir(*reset, "--shift-by", "1").stderr)
         self.assertIn("1970", self.side.try_muir(*reset, "--to-time", str(now)).stderr)
-        for offset, *position in (3, "--to-time", "1h"), (1, "--shift-by", "-2"), (4, "--shift-by", str(2**63 - 1)), (0, "--shift-by", "-9"):
+        for offset, *position in (3, "--to-time", "1h"), (1, "--shift-by", "-2"), (4, "--shift-by", str(2**63 - 1)), (0, "--shift-by",
+                                                                                                                      "-9"):
             self.assertEqual(json.loads(self.muir(*reset, *position))["offsets"][0]["new_offset"], offset)
         for command in ("group", "delete-offsets", "g", "-t", "t"), ("topic", "delete-records", "t", "--before-time", "1d"):
             self.assertEqual((self.side.try_muir(*command).returncode, len(self.muir("consume", "-t", "t", "-e").split())), (2, 4))

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The console in Chromium."""
 
+import json
 import pathlib
 import tempfile
 import time

@@ -49,6 +49,10 @@ BrokerServices& RegistryWriter::broker() const { return services_.get<BrokerServ
 
 // The defaults and rules of a tenant do not apply, because they could let schemas expire.
 Task<RegistryResult<>> RegistryWriter::create_topic(std::string topic) {
+  if (!deletions_of(*services_.metadata.image(), topic).empty())
+    co_return RegistryError{RegistryCode::not_permitted,
+                            "The topic _schemas was deleted, and a new one would give its ids to other schemas. Run "
+                            "`muir topic undelete _schemas`, or create it with cleanup.policy=compact to begin again"};
   NewSystemTopic wanted{
       .name = topic,
       .replicas = static_cast<std::int16_t>(services_.config.number("offsets.topic.replication.factor"))};

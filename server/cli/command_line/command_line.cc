@@ -146,7 +146,8 @@ void Command::exclude(const Command& command) const { app_->excludes(command.app
 template <class Value>
 Option Command::add(const std::string& names, Value& value, const std::string& help) const {
   CLI::Option* const option = app_->add_option(names, value, help);
-  if constexpr (std::is_integral_v<Value> || std::is_same_v<Value, std::optional<std::int32_t>>)
+  if constexpr (std::is_integral_v<Value> || std::is_same_v<Value, std::optional<std::int32_t>> ||
+                std::is_same_v<Value, std::optional<std::int64_t>>)
     option->transform(CLI::Validator(remove_leading_zeros, ""));
   return Option(*option);
 }

@@ -88,6 +88,10 @@ JsonResult get_schema(ClusterConnection& cluster, const SchemaOptions& options) 
 JsonResult delete_schema(ClusterConnection& cluster, const SchemaOptions& options) {
   if (options.is_confirmed)
     return delete_versions(RegistryClient(cluster), options.subject, options.version, options.is_permanent);
+  if (auto known = RegistryClient(cluster).call(
+          {.path = {"subjects", options.subject, "versions"}, .query = {{"deleted", "true"}}});
+      !known)
+    return known;
   return invalid_argument(fmt::format("This would delete {} of {}. Records with these schemas {}. Add --yes to do it.",
                                       options.version.empty() ? "all versions" : "version " + options.version,
                                       options.subject,
@@ -107,6 +111,8 @@ JsonResult schema_level(ClusterConnection& cluster, const SchemaOptions& options
 }
 
 JsonResult import_registry(ClusterConnection& cluster, const SchemaOptions& options) {
+  if (!options.url.empty() && options.url.find("://") == std::string::npos)
+    return invalid_argument("--from must begin with http:// or https://.");
   ConfigMap keys;
   if (!options.file.empty()) {
     auto file = read_settings_file(options.file);

@@ -162,10 +162,10 @@ ClientResult<> ConsumeCommand::Options::consume() const {
   sigset_t broken_pipe;
   ::sigemptyset(&broken_pipe);
   ::sigaddset(&broken_pipe, SIGPIPE);
-  ::sigprocmask(SIG_BLOCK, &broken_pipe, nullptr);
+  ::pthread_sigmask(SIG_BLOCK, &broken_pipe, nullptr);
   auto done = read(topics, *printer);
   topics.leave();
-  ::sigprocmask(SIG_UNBLOCK, &broken_pipe, nullptr);
+  ::pthread_sigmask(SIG_UNBLOCK, &broken_pipe, nullptr);
   return done;
 }
 

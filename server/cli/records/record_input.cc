@@ -72,7 +72,8 @@ ClientResult<bool> RecordInput::read_more(int fd, std::string& input) {
 
 ClientResult<> RecordInput::add_text(std::string_view text, bool is_split) {
   ++line_number_;
-  if ((options_.is_json ? trim(text) : text).empty() || left_ == 0) return {};  // Skips empty lines, as kcat does.
+  const bool is_json = options_.is_json || !options_.value_schema.empty();
+  if ((is_json ? trim(text) : text).empty() || left_ == 0) return {};  // Skips empty lines, as kcat does.
   --left_;
   if (options_.echoes) echo_.text().append(text).append(is_split ? options_.delimiter : "");
   if (options_.is_json) return add_json(text);

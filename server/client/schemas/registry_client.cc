@@ -54,9 +54,9 @@ operations::JsonResult RegistryClient::call(const RegistryCall& wanted) const {
     if (!reply) return operations::unreachable(reply.error().message);
     const int status = reply->status;
     if (status == kNoRegistry)
-      return operations::refused(
-          UNSUPPORTED_VERSION, "",
-          "This cluster has no schema registry. Its brokers must be Muir with muir.schema.registry.enable=true.");
+      return operations::refused(UNSUPPORTED_VERSION, "",
+                                 "The broker that was asked has no schema registry. All brokers must be Muir with "
+                                 "muir.schema.registry.enable=true.");
     boost::json::value body = json_members::parse_or_null(reply->body);
     if (status == 200 && !body.is_null()) return body;
     std::string message(json_members::text(body, "message"));
@@ -65,10 +65,11 @@ operations::JsonResult RegistryClient::call(const RegistryCall& wanted) const {
     const bool is_temporary = status == 429 || status >= 500;
     if (is_temporary && cluster_ != nullptr) cluster_->report_progress(message + "; retrying");
     if (is_temporary && (status == 429 || wanted.method != "DELETE") && timer.back_off()) continue;
-    const bool is_denied = status == 401 || status == 403;
+
     return operations::refused(is_temporary    ? REQUEST_TIMED_OUT
                                : status == 404 ? RESOURCE_NOT_FOUND
-                               : is_denied     ? TOPIC_AUTHORIZATION_FAILED
+                               : status == 401 ? SASL_AUTHENTICATION_FAILED
+                               : status == 403 ? TOPIC_AUTHORIZATION_FAILED
                                                : INVALID_REQUEST,
                                "", message);
   }

@@ -32,6 +32,7 @@ class SchemaImport {
       write();
       return json::object{{"subject_count", std::ssize(list_in(subjects))},
                           {"version_count", std::ssize(versions_)},
+                          {"warnings", warnings_},
                           {"added_count", std::ranges::count_if(order_, [this](const Key& key) {
                              return versions_.at(key).is_missing;
                            })}};
@@ -118,6 +119,9 @@ class SchemaImport {
                                 fmt::format("The id {} of {} has another schema in this cluster.", id, key.first));
     version.is_missing = same_version.is_null();
     version.is_deleted &= json_members::find(same_version, "deleted") == nullptr;
+    if (version.is_deleted && !version.is_missing)
+      warnings_.emplace_back(
+          fmt::format("Version {} of {} is now softly deleted, as at the source.", key.second, key.first));
     order_.push_back(key);
   }
 
@@ -140,6 +144,10 @@ class SchemaImport {
     for (auto& [scope, config] : configs_) {
       const std::string level(json_members::text(config, "compatibilityLevel"));
       if (level.empty()) continue;
+      const json::value own = must(to_, setting_call("GET", "config", scope), true);
+      if (const auto old = json_members::text(own, "compatibilityLevel"); !old.empty() && old != level)
+        warnings_.emplace_back(fmt::format("The level of {} has changed from {} to {}.",
+                                           scope.empty() ? "the registry" : scope, old, level));
       config.get_object()["compatibility"] = level;
       config.get_object().erase("alias");
       must(to_, setting_call("PUT", "config", scope, config));
@@ -155,6 +163,7 @@ class SchemaImport {
   std::map<Key, Version> versions_;
   std::vector<Key> order_;
   std::map<std::string, json::value> configs_;  // By subject or context.
+  json::array warnings_;
   bool has_begun_ = false;
 };
 

@@ -70,7 +70,8 @@ std::optional<long double> number_in(std::string_view text) {
 
 ClientResult<FieldCondition> FieldCondition::parse(std::string_view text, bool ignores_case) {
   ClientError malformed = client_error(
-      "field must be a path, or a path with one of = != < <= > >= ~ and a value, as in customer.tier=gold");
+      "field must be a path, or a path with one of = != < <= > >= ~ and a value, as in customer.tier=gold; it cannot "
+      "have parentheses");
   FieldCondition condition;
   text = trim(text);
   if (text.starts_with("$.") || text.starts_with("$[")) text.remove_prefix(1);
@@ -95,7 +96,7 @@ ClientResult<FieldCondition> FieldCondition::parse(std::string_view text, bool i
   if (quoted ? !rest.empty() : has_operator)
     return client_error(
         "field has a value that looks like another operator: join conditions with `and` or `or`, or put the value in "
-        "double quotes");
+        "double quotes, not in single ones");
   condition.is_quoted_ = quoted.has_value();
   condition.value_ = quoted.value_or(text);
   if (ignores_case) condition.value_ = to_lower(condition.value_);

@@ -77,6 +77,8 @@ struct PasswordCandidate {
 
   ScramMechanism mechanism;
   auth::ScramFound found;
+  bool is_current;  // Its password is the one that was set last.
+  bool is_offered;  // The listener has its mechanism.
 };
 
 // Returns the user's credential, or a made-up one, for each mechanism that any user has.
@@ -90,16 +92,15 @@ std::vector<PasswordCandidate> password_candidates(Services& services, const Ses
     const auto number = static_cast<std::int8_t>(mechanism);
     const auto first = all.lower_bound(ScramKey{number, ""});
     if (first == all.end() || first->first.mechanism != number) continue;
-    if (!accepts_all && listener.find(to_text(mechanism)) == nullptr) continue;
     const auth::ScramLookup lookup = stored_credentials(services, session, mechanism);
     auth::ScramFound found = lookup.user(user);
     auth::ScramCredential made_up = lookup.made_up(user);
     if (!found.is_of_user) found.credential = std::move(made_up);
     const auto* const stored = all.find(ScramKey{number, std::string(user)});
-    if (stored != nullptr && (*stored)->is_superseded) found.is_of_user = false;
-    candidates.push_back({mechanism, std::move(found)});
+    candidates.push_back({mechanism, std::move(found), stored != nullptr && !(*stored)->is_superseded,
+                          accepts_all || listener.find(to_text(mechanism)) != nullptr});
   }
-  std::ranges::stable_partition(candidates, [](const auto& one) { return one.found.is_of_user; });
+  std::ranges::stable_partition(candidates, [](const auto& one) { return one.is_current; });
   return candidates;
 }
 
@@ -138,16 +139,21 @@ Task<void> find_token(Services& services, Session& session, ByteView message) {
 Task<bool> is_password_of_scram_user(Services& services, Session& session, const auth::UserPassword& login) {
   const std::vector<PasswordCandidate> candidates = password_candidates(services, session, login.user);
   if (candidates.empty() || login.password.empty()) co_return false;
-  auto right = candidates.end();
+  const PasswordCandidate* right = nullptr;
+  bool is_offered = false;
   const std::function<void()> derive = [&] {
-    right = std::ranges::find_if(candidates, [&](const auto& one) { return one.matches(login.password); });
+    for (const PasswordCandidate& one : candidates) {
+      if ((right != nullptr && is_offered) || !one.matches(login.password)) continue;
+      if (one.is_current) right = &one;
+      is_offered |= one.is_offered;
+    }
   };
   if (has_tenant_by_address(session)) {
     co_await run_login_step(services, session, *session.tenant, derive);
   } else {
     co_await services.login_pool.run_for(nullptr, derive);
   }
-  if (right == candidates.end()) co_return false;
+  if (right == nullptr || !is_offered) co_return false;
   ClientProof::of(session).password = PasswordProof{login.user, password_id(right->found.credential.stored_key), true};
   co_return true;
 }
