@@ -8,6 +8,7 @@
 #include "server/metadata/protections.h"
 #include "server/replica/partitions/returned_replicas.h"
 #include "server/runtime/log.h"
+#include "server/runtime/log_rate_limiter.h"
 #include "storage/disk/file_system_space.h"
 #include "storage/log/kept_logs.h"
 #include "storage/log/partition_metadata.h"
