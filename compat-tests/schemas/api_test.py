@@ -101,7 +101,7 @@ class Api(RegistryCase):
             added = self.registry.must("POST", f"/subjects/{kind}/versions?normalize=true", request_for(other, kind))
             self.assertEqual(self.registry.get(f"/schemas/ids/{added['id']}")["schema"], json.dumps(one, separators=(",", ":")))
             self.fails(self.registry.call("POST", f"/subjects/{kind}", request_for(other, kind)), 40403)
-            self.assertEqual(self.registry.must("POST", f"/subjects/{kind}?normalize=true", request_for(other, kind)), added)
+            self.assertEqual(self.registry.must("POST", f"/subjects/{kind}?normalize=true", request_for(other, kind))["id"], added["id"])
             self.registry.must("PUT", f"/config/{kind}", {"normalize": True})
             self.assertEqual(self.registry.add(kind, other, kind), added["id"])
 

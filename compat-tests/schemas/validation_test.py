@@ -16,6 +16,17 @@ from schemas.registry_case import IDS, PAYLOADS, RegistryCase
 
 
 class Validation(RegistryCase):
+    def test_the_other_rules_of_a_topic_hold_for_compressed_records(self) -> None:
+        registry = self.start()
+        cases = ({"cleanup.policy": "compact"}, {}), ({"max.decompressed.message.bytes": "500"}, {}), ({}, {"count": 1}), ({}, {"crc": 1})
+        for number, (settings, batch) in enumerate(cases):
+            value = framed(registry.add(f"ids{number}-value", '"int"'), bytes(1000))
+            self.side.create_topic(f"ids{number}", configs=IDS | settings)
+            self.side.create_topic(f"plain{number}", configs=settings)
+            checked, plain = (self.produce(f"{name}{number}", [value] * 2, is_gzipped=True, **batch) for name in ("ids", "plain"))
+            self.assertNotEqual(plain.error_code, "NONE", number)
+            self.assertEqual(checked.error_code, plain.error_code, number)
+
     def test_the_id_must_be_registered_under_the_subject(self) -> None:
         registry = self.start()
         own, other = registry.add("t-value", '"int"'), registry.add("t-key", '"long"')

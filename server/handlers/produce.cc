@@ -192,8 +192,8 @@ Task<void> validate_all(RequestContext& ctx, Produce& produce) {
   for (Write* write : without_error(produce)) {
     const ValidationRules* const rules = ctx.image().configs.validation_of(write->topic->name.name);
     if (rules != nullptr)
-      write->error = co_await validation.check(*write->topic, *rules, write->queued.append.records,
-                                               write->queued.result.rejection);
+      write->error =
+          co_await validation.check(*write->topic, *rules, write->queued.append, write->queued.result.rejection);
   }
 }
 

@@ -117,6 +117,8 @@ BatchVerdict BatchCheck::run(const RegistryView& view, ByteView batch, bool is_o
                                              is_on_shard ? kShardDecompressedBytesMax : decompressed_bytes_max);
   if (!records && is_on_shard) return {.needs_thread = true};
   BatchVerdict verdict;
+  if (records && header->compression() != wire::CompressionType::none)
+    verdict.summary = wire::summarize_records(*header, *records);
   PartCheck keys(*this, true, view, is_on_shard, verdict), values(*this, false, view, is_on_shard, verdict);
   wire::RecordReader reader(*header, records ? *records : ByteView());
   wire::RecordView record;

@@ -3,6 +3,7 @@
 #include "server/config/schema_keys.h"
 #include "server/registry/parsed_schemas.h"
 #include "wire/base/bytes.h"
+#include "wire/record/record_summary.h"
 
 namespace muir::server {
 
@@ -12,8 +13,9 @@ struct BatchVerdict {
 
   std::vector<std::pair<std::int32_t, std::string>> reasons;  // With the indexes of the first ones.
   std::size_t count = 0;
-  bool has_unknown_id = false;  // A newer view may have it.
-  bool needs_thread = false;    // The check has given up.
+  std::optional<wire::RecordSummaries> summary;  // Saves the log a second decompression.
+  bool has_unknown_id = false;                   // A newer view may have it.
+  bool needs_thread = false;                     // The check has given up.
 };
 
 // Checks the batches that a producer sends to one topic.  Pure.

@@ -125,6 +125,10 @@ class Candidate {
     if (const auto same = std::ranges::find(versions, schema_.text, &StoredSchema::text); same != versions.end())
       return *same;
     if (versions.empty()) return nullptr;
+    if (schema_.type != "PROTOBUF" && !json_members::parse_or_null(schema_.text).is_null()) {
+      const auto same = std::ranges::find(versions, without_json_spaces(schema_.text), &StoredSchema::text);
+      if (same != versions.end()) return *same;
+    }
     const Form form = schema_.type == "PROTOBUF" ? Form::normalized : stored_form();
     const std::string digest = text_digest(parsed().text(form));
     const auto equal =

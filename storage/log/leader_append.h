@@ -5,6 +5,7 @@
 #include "storage/log/transaction_guards.h"
 #include "wire/base/bytes.h"
 #include "wire/base/result.h"
+#include "wire/record/record_summary.h"
 
 namespace muir::storage {
 
@@ -13,6 +14,7 @@ struct LeaderAppend {
   MutableByteView records;  // Offsets are assigned in place.  Stays alive and untouched until the append has ended.
   AppendOrigin origin = AppendOrigin::client;
   TransactionChecks checks;
+  std::optional<wire::RecordSummaries> summary;  // Set by a caller that has read the records already.
 
   Result<AppendInfo> info;
   RecordRejection rejection;  // Says why, if the records themselves are refused.

@@ -181,6 +181,7 @@ Task<Result<void>> LogAppender::validate_at(Offset next_offset, Epoch leader_epo
   const MutableByteView records = append.records;
   AppendTarget target{.topic = state_.name.topic, .partition = state_.name.partition, .next_offset = next_offset};
   target.leader_epoch = leader_epoch;
+  target.summary = append.summary;
   target.now_ms = state_.clock.wall_ms();
   target.from_client = append.origin == AppendOrigin::client;
   target.ignores_batch_size = !target.from_client && is_control_batch(records);  // Or its transaction never ends.

@@ -103,7 +103,7 @@ Validation RecordValidator::validate(MutableByteView records, const LogConfig& c
   if (!job.is_kept()) return rewrite(job);
 
   const bool plain = batch->compression() == CompressionType::none;
-  if (plain && accept_by_summary(job)) return keep(job, records);
+  if (accept_by_summary(job)) return keep(job, records);
   if (auto refused = plain ? walk_plain(job, batch->records()) : walk_compressed(job)) return *std::move(refused);
   // Kafka would rewrite the batch now, and cannot: it has skipped over keys and values.
   if (!job.stays_uncompressed() && !job.offsets_are_consecutive)
@@ -130,8 +130,14 @@ MaybeRejection RecordValidator::check_batch(const Job& job) const {
 
 // The usual batch, which nothing is wrong with, is judged by what its records have in common.  False: look at each.
 bool RecordValidator::accept_by_summary(Job& job) const {
-  const auto records = wire::summarize_records(job.batch);
-  return records && job.checks.accept_all(*records);
+  const auto& given = job.target.summary;
+  if (job.batch.compression() == CompressionType::none) {
+    const auto records = wire::summarize_records(job.batch);
+    return records && job.checks.accept_all(*records);
+  }
+  const auto limits = job.config.decompression_limits();
+  return given && given->size_bytes <= limits.batch_bytes_max &&
+         std::cmp_less_equal(given->size_bytes, limits.record_bytes_max) && job.checks.accept_all(*given);
 }
 
 MaybeRejection RecordValidator::walk_plain(Job& job, ByteView section) {

@@ -15,6 +15,7 @@
 #include "wire/record/batch_builder.h"
 #include "wire/record/compression.h"
 #include "wire/record/record_scanner.h"
+#include "wire/record/record_summary.h"
 
 namespace muir::storage {
 
@@ -30,6 +31,7 @@ struct AppendTarget {
   // What a compressed batch may unfold to here; beyond it, and beyond what the log's configuration allows, it is
   // refused.
   std::size_t unfolded_bytes_max = std::numeric_limits<std::size_t>::max();
+  std::optional<wire::RecordSummaries> summary;  // See LeaderAppend.
 };
 
 // A batch that may be appended: its offsets, leader epoch and timestamps are final, its CRC right.

@@ -189,13 +189,15 @@ void take_similar_records(Position& position, Findings& found) {
 }  // namespace
 
 std::optional<RecordSummaries> summarize_records(const BatchView& batch) {
-  RecordSummaries summaries;
-  summaries.count = batch.record_count();
+  return summarize_records(batch, batch.records());
+}
+
+std::optional<RecordSummaries> summarize_records(const BatchView& batch, ByteView section) {
+  RecordSummaries summaries{.count = batch.record_count(), .size_bytes = section.size()};
   const std::int64_t base_timestamp = batch.base_timestamp();
   if (summaries.count <= 0 || base_timestamp < 0 || batch.timestamp_type() != TimestampType::create_time)
     return std::nullopt;
 
-  const ByteView section = batch.records();
   Position position{section.data(), section.data() + section.size()};
   Findings found;
   while (position.at != position.end) {

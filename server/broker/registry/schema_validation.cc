@@ -31,8 +31,8 @@ Task<void> SchemaValidation::run(const BatchCheck& wanted, ByteView batch, Batch
   co_await run_for_client(ctx_, work);
 }
 
-Task<wire::ErrorCode> SchemaValidation::check(const TopicImage& topic, const ValidationRules& rules, ByteView batch,
-                                              storage::RecordRejection& rejection) {
+Task<wire::ErrorCode> SchemaValidation::check(const TopicImage& topic, const ValidationRules& rules,
+                                              storage::LeaderAppend& append, storage::RecordRejection& rejection) {
   const Services& services = ctx_.services();
   const std::string_view name = topic.name.name;
   const std::string_view prefix =
@@ -47,18 +47,19 @@ Task<wire::ErrorCode> SchemaValidation::check(const TopicImage& topic, const Val
   const BatchCheck wanted{rules, name.substr(prefix.size()),
                           static_cast<std::size_t>(services.config.decompressed_batch_max_bytes)};
   BatchVerdict verdict;
-  co_await run(wanted, batch, verdict);
+  co_await run(wanted, append.records, verdict);
   // The producer may have registered its schema at another broker a moment ago.
   if (verdict.has_unknown_id && view_ && !std::exchange(has_refreshed_, true)) {
     co_await refresh(!rules.only_counts);
-    co_await run(wanted, batch, verdict);
+    co_await run(wanted, append.records, verdict);
   }
   if (verdict.has_unknown_id && !failure_.empty()) {
     if (rules.only_counts) co_return wire::ErrorCode::NONE;
     rejection.client_message = "The records cannot be validated now. " + failure_;
-    co_return wire::ErrorCode::NOT_ENOUGH_REPLICAS;  // Every producer retries after it, and knows that nothing was
-                                                     // stored.
+    // Every producer retries after it, and knows that nothing was stored.
+    co_return wire::ErrorCode::NOT_ENOUGH_REPLICAS;
   }
+  append.summary = verdict.summary;
   if (verdict.count == 0) co_return wire::ErrorCode::NONE;
   count_event(topic.id, TopicEvent::schema_violations, verdict.count);
   static thread_local LogRateLimiter limiter;

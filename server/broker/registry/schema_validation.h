@@ -2,6 +2,7 @@
 
 #include "server/registry/batch_check.h"
 #include "server/request/request_context.h"
+#include "storage/log/leader_append.h"
 #include "storage/log/record_rejection.h"
 #include "wire/codec/error_code.h"
 
@@ -14,7 +15,7 @@ class SchemaValidation {
 
   // Returns NONE, or INVALID_RECORD with the records in `rejection`, or a retriable error if the registry cannot be
   // read.
-  Task<wire::ErrorCode> check(const TopicImage& topic, const ValidationRules& rules, ByteView batch,
+  Task<wire::ErrorCode> check(const TopicImage& topic, const ValidationRules& rules, storage::LeaderAppend& append,
                               storage::RecordRejection& rejection);
 
  private:
