@@ -75,18 +75,22 @@ class Avro(RegistryCase):
         for seed in range(FIRST_SEED, FIRST_SEED + PAIRS_MIN):
             old, *variants = (json.dumps(generate(Choices(seed, variant), "", [])) for variant in range(9))
             pairs |= {(old, new): seed for new in variants if new != old}
-            if len(pairs) >= PAIRS_MIN + len(INVALID):
+            if len(pairs) >= 1.1 * PAIRS_MIN:
                 break
         lines = subprocess.check_output(java(HERE / "avro", str(HERE / "avro/Verdicts.java")), input="\n".join(map("\t".join, pairs)),
                                         text=True)
         counts: collections.Counter[str] = collections.Counter()
         for ((old, new), seed), line in zip(pairs.items(), lines.splitlines(), strict=True):
-            stored = registry.must("POST", f"/subjects/{seed}/versions", request_for(old))["schema"]
+            stored = registry.get(f"/schemas/ids/{registry.add(str(seed), old)}")["schema"]
             code, result = registry.call("POST", f"/compatibility/subjects/{seed}/versions?verbose=true", request_for(new))
             verdict = "INVALID" if code == 42201 else "COMPATIBLE" if result["is_compatible"] else "INCOMPATIBLE"
+            if line.endswith("\tNONE"):  # Java's check throws, although its decoder reads the records.
+                counts[f"{verdict} without a verdict of Java"] += 1
+                continue
             self.assertEqual(f"{stored}\t{verdict}", line, f"seed {seed}: {result}\n{new}")
             counts[verdict] += 1
         print(dict(counts))
+        self.assertGreaterEqual(counts["COMPATIBLE"] + counts["INCOMPATIBLE"], PAIRS_MIN)
         self.assertGreater(min(counts["COMPATIBLE"], counts["INCOMPATIBLE"]), PAIRS_MIN // 4)
 
 

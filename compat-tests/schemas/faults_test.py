@@ -33,10 +33,11 @@ def register(node: Node, stop: threading.Event, acknowledged: list[tuple[str, in
     with contextlib.closing(Registry(node.address, timeout=3)) as registry:
         for number in itertools.takewhile(lambda _: not stop.wait(0.01), itertools.count()):
             with contextlib.suppress(OSError, http.client.HTTPException):
-                code, result = registry.try_add(f"s{number % 50}", {**avro_record(), "doc": f"{node.node_id} {number}"})
+                mark = f"{node.node_id} {number}"
+                code, result = registry.try_add(f"s{number % 50}", {**avro_record(), "doc": mark})
                 assert code == 200 or str(code).startswith("50"), (code, result)
                 if code == 200:
-                    acknowledged.append((result["subject"], result["version"], result["id"], result["schema"]))
+                    acknowledged.append((result["subject"], result["version"], result["id"], mark))
 
 
 class Faults(RegistryCase):
@@ -87,7 +88,8 @@ class Faults(RegistryCase):
         written = list(map(json.loads, muir("consume", "-t", "_schemas", "-e").splitlines()))
         self.assertEqual([one["id"] for one in written], list(range(1, len(written) + 1)))
         for node in cluster.nodes:
-            served = {(one["subject"], one["version"], one["id"], one["schema"]) for one in self.connect(node.address).get("/schemas")}
+            served = {(one["subject"], one["version"], one["id"], json.loads(one["schema"])["doc"])
+                      for one in self.connect(node.address).get("/schemas")}
             self.assertEqual(set(acknowledged) - served, set())
         print(len(acknowledged), "registrations were acknowledged")
 

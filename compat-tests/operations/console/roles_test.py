@@ -8,6 +8,7 @@ from harness.console_node import AUTHORIZER, WRITABLE, Console, ConsoleNode
 from harness.muir_version import muir_version
 from harness.polling import eventually
 from harness.proxy_process import Proxy
+from harness.registry import ENABLED
 from harness.security.certificates import Authority
 from harness.tenants.described_client import OPERATIONS, DescribedClient, rule
 from operations.console.routes import CHANGES, ROUTES
@@ -29,7 +30,7 @@ class Roles(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls) -> None:
-        settings = {**WRITABLE, **AUTHORIZER, "muir.tenants.listeners": "ONE,TWO", "muir.admin.tenants.enable": "true"}
+        settings = {**WRITABLE, **AUTHORIZER, **ENABLED, "muir.tenants.listeners": "ONE,TWO", "muir.admin.tenants.enable": "true"}
         node = cls.node = ConsoleNode(settings, has_tenants=True)
         cls.addClassCleanup(node.close)
         assert node.host

@@ -153,12 +153,12 @@ def audit_file(play: Play) -> None:
         with contextlib.closing(play.hosts[0].client("ONE")) as tenant:
             tenant.call("Metadata", 9, topics=[{"name": "orders"}])
 
-    def has_file() -> bool:
+    def files_of_denials() -> list[pathlib.Path]:
         be_denied()
-        return any(folder.glob("*.log"))
+        return [path for path in folder.glob("*.log") if not path.name.endswith(".changes.log")]
 
-    eventually("the tenant has an audit file", has_file, pause=1)
-    with play.bad_disk(broker, "openat", "EACCES", next(folder.glob("*.log"))):
+    eventually("the tenant has an audit file", files_of_denials, pause=1)
+    with play.bad_disk(broker, "openat", "EACCES", files_of_denials()[0]):
         play.appear(broker, be_denied)
 
 
@@ -378,10 +378,18 @@ def link_source(play: Play) -> None:
         play.appear(driver)
 
 
+def topic_of_schemas(play: Play) -> None:
+    (broker,) = play.nodes(1, {"muir.schema.registry.enable": "true"})
+    topic = play.topic("_schemas").create(LOCAL)
+    play.appear(broker, lambda: muir("schema", "list", "-b", broker.address))
+    topic.configure({"cleanup.policy": "compact"})
+
+
 SCENARIOS = [
     Scenario(follower_write, {"replication", "full-disk"}, [FAILS]),
     Scenario(leader_of_system_topics, {"tenants", "tiered-metadata", "transaction-markers", "usage-history"}),
     Scenario(advertised_host, {"tenant-address"}, [FAILS]),
+    Scenario(topic_of_schemas, {"schema-registry"}, [FAILS]),
     Scenario(users_file, {"unapplied-file"}, [FAILS]),
     Scenario(revocation_file, {"revocation-list"}, [FAILS]),
     Scenario(intact_replica, {"log-gap", "damaged-records"}),
@@ -401,4 +409,4 @@ SCENARIOS = [
     Scenario(wrapped_keys_file, {"key-rotation"}),
 ]
 # These are the errors of calls that have returned.  hanging_disk_test.py has calls that hang.
-CANNOT_HANG = ["full-disk", "log-dir", "tenant-address", "unapplied-file", "revocation-list"]
+CANNOT_HANG = ["full-disk", "log-dir", "tenant-address", "unapplied-file", "revocation-list", "schema-registry"]

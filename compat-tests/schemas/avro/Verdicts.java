@@ -1,7 +1,10 @@
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
+import java.util.List;
 import org.apache.avro.Schema;
 import org.apache.avro.SchemaCompatibility;
+import org.apache.avro.SchemaValidationException;
+import org.apache.avro.SchemaValidatorBuilder;
 
 /** Reads an old and a new schema on each line. Prints the old one, and whether the new one is valid and reads it. */
 public class Verdicts {
@@ -15,7 +18,17 @@ public class Verdicts {
         try {
             return SchemaCompatibility.checkReaderWriterCompatibility(reader, old).getType().name();
         } catch (RuntimeException e) {
-            return "INCOMPATIBLE";  // The aliases of a field match several old ones.
+            // The aliases of a field match several old ones, perhaps in a branch of a union that would not be chosen.
+            return resolves(reader, old) ? "NONE" : "INCOMPATIBLE";
+        }
+    }
+
+    static boolean resolves(Schema reader, Schema old) {
+        try {
+            new SchemaValidatorBuilder().canReadStrategy().validateAll().validate(reader, List.of(old));
+            return true;
+        } catch (SchemaValidationException | RuntimeException | StackOverflowError e) {
+            return false;
         }
     }
 
