@@ -10,7 +10,7 @@ namespace muir::server {
 // A permission on a subject.  The empty subject stands for the whole registry.
 enum class SubjectAccess : std::uint8_t { list, read, write, remove, configure };
 
-// Who makes a call, and where.
+// The permissions and the context of the caller.
 struct RegistryCaller {
   std::function<bool(SubjectAccess, const std::string& subject)> may;  // Empty: everything is allowed.
   std::string_view cluster_id;

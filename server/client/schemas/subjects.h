@@ -4,7 +4,7 @@
 
 namespace muir::server {
 
-// What people do with a registry, on the command line and in the console.
+// The registry operations of the command line and the console.
 
 // {"subjects": [{"subject", "version", "id", "type", "is_deleted"}]}, with the latest version of each.
 operations::JsonResult list_subjects(const RegistryClient& registry, bool with_deleted);
