@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <utility>
 
 #include "server/broker/cluster/registration_refusal.h"
 #include "server/kraft/channel/registration_fields.h"
@@ -23,6 +24,7 @@ namespace {
 constexpr std::chrono::milliseconds kControllerCatchUpInterval{5};
 constexpr std::chrono::seconds kCatchUpMax{1};
 constexpr std::chrono::seconds kExplanationInterval{10};
+constexpr int kDisputeChecks = 3;  // A running process checks its registration once in a fetch time-out.
 
 ControllerService::Settings settings_of(const SharedServer& shared) {
   auto settings = ControllerService::Settings::from(*shared.config);
@@ -41,7 +43,7 @@ ControllerServer::ControllerServer(SharedServer& shared)
       controller_(ControllerSettings::from(*shared.config, shared.directories.cluster_id), schema_, Uuid::random,
                   std::hash<Uuid>{}(Uuid::random())),
       service_(shared.controller_shard, *shared.quorum, controller_, settings_of(shared)),
-      holder_(controller_, shared.config->node_id, incarnation_) {
+      holder_(controller_, shared.config->node_id, incarnation_, shared.config->metadata_max_idle_interval_ms) {
   service_.read_log_ends = [&shared](const MetadataImage& image, LogEnds wanted) {
     return survey_log_ends(shared, image, std::move(wanted));
   };
@@ -74,6 +76,7 @@ Task<Result<void>> ControllerServer::register_with_cluster(ControllerChannel& ch
     code = co_await send_registration();
   }
   if (!code) co_return code.error();
+  started_in_ = checked_in_ = shared_.active_controller.get().epoch;
   // Before metadata.version 15, the cluster does not record controllers.
   if (*code == wire::ErrorCode::UNSUPPORTED_VERSION) co_return ok();
   if (*code == wire::ErrorCode::NONE) {
@@ -110,20 +113,32 @@ Task<void> ControllerServer::wait_for_registration() {
     if (holder.own_registrations > 0 || shared_.clock.now() >= deadline) break;
     co_await sleep_until(shared_.clock.now() + kControllerCatchUpInterval);
   }
-  if (!shared_.config->is_broker) disputed_until_ = shared_.clock.now() + dispute_time();
+  if (!shared_.config->is_broker) disputed_checks_ = kDisputeChecks;
 }
 
-// A running process checks its registration once in a fetch time-out.
-std::chrono::milliseconds ControllerServer::dispute_time() const {
-  return 3 * shared_.config->controller_quorum_fetch_timeout_ms;
+// A node cannot fetch from a leader with its own id, so the metadata log would never tell it about that process.
+Task<bool> ControllerServer::has_twin_been_elected() { co_return shared_.quorum->twin_epoch() > started_in_; }
+
+void ControllerServer::count_passed_check() {
+  const ActiveController::Leader leader = shared_.active_controller.get();
+  const bool has_same_leader = std::exchange(checked_in_, leader.epoch) == leader.epoch && leader.id != kNoNode;
+  if (!is_undisputed()) disputed_checks_ = has_same_leader ? disputed_checks_ - 1 : kDisputeChecks;
 }
 
 Task<bool> ControllerServer::keep_registration() {
+  const bool is_replaced = co_await call(shared_.controller_shard, [this] { return has_twin_been_elected(); });
+  if (is_replaced) {
+    shared_.give_up(lost_registration_message("controller", shared_.config->node_id));
+    co_return false;
+  }
   MetadataPublisher& publisher = shared_.publisher;
   const MetadataImagePtr image = co_await call(shared_.controller_shard, [&publisher] { return publisher.latest(); });
   if (image->features.level_of(kMetadataVersionFeature) < kControllerRegistrationLevel) co_return true;
   const auto holder = co_await call(shared_.controller_shard, [this] { return holder_.state(); });
-  if (holder.incarnation == incarnation_) co_return true;
+  if (holder.incarnation == incarnation_) {
+    count_passed_check();
+    co_return true;
+  }
   if (holder.own_registrations > lost_registrations_) {
     if (must_yield_to(holder)) {
       shared_.give_up(lost_registration_message("controller", shared_.config->node_id));
@@ -136,7 +151,7 @@ Task<bool> ControllerServer::keep_registration() {
   if (is_registered_) co_return true;
   const auto code = co_await send_registration();
   if (code && *code == wire::ErrorCode::NONE) log_info("Registered this controller");
-  disputed_until_ = shared_.clock.now() + dispute_time();
+  disputed_checks_ = kDisputeChecks;
   co_return true;
 }
 
@@ -147,7 +162,8 @@ bool ControllerServer::must_yield_to(const IdHolder::State& holder) {
   if (!holder.incarnation) return true;
   if (shared_.config->is_broker) return false;
   if (is_undisputed()) attempts_left_.reset();
-  if (!attempts_left_ && holder.age_ms > dispute_time().count()) attempts_left_ = 1;
+  const auto dispute_time = kDisputeChecks * shared_.config->controller_quorum_fetch_timeout_ms;
+  if (!attempts_left_ && holder.age_ms > dispute_time.count()) attempts_left_ = 1;
   if (!attempts_left_ && holder.incarnation == holder.predecessor) attempts_left_ = 2;
   return attempts_left_ && (*attempts_left_)-- == 0;
 }

@@ -41,7 +41,7 @@ class ControllerServer {
   Task<bool> keep_registration();
 
   // Returns false while another process may still claim the id.  This one must not take its place among the voters.
-  bool is_undisputed() const { return shared_.clock.now() >= disputed_until_; }
+  bool is_undisputed() const { return disputed_checks_ == 0; }
 
   // On the controller's shard.
   void stop() { service_.stop(); }
@@ -51,7 +51,8 @@ class ControllerServer {
   Task<void> wait_for_registration();
   bool must_yield_to(const IdHolder::State& holder);
   Task<void> explain_missing_leader();
-  std::chrono::milliseconds dispute_time() const;
+  Task<bool> has_twin_been_elected();
+  void count_passed_check();
 
   SharedServer& shared_;
   const BrokerConfigSchema schema_;
@@ -64,7 +65,10 @@ class ControllerServer {
   bool is_registered_ = false;  // The active controller has accepted the last registration.
   int lost_registrations_ = 0;
   std::optional<int> attempts_left_;  // In the present dispute, if the other process has the better claim.
-  Instant disputed_until_{};
+  // The checks that the registration must still pass under one leader.  Time would also pass while no node can act.
+  int disputed_checks_ = 0;
+  Epoch checked_in_{0};
+  Epoch started_in_{0};  // The epoch of the first registration.
 };
 
 }  // namespace muir::server

@@ -47,7 +47,8 @@ std::vector<Endpoint> QuorumState::endpoints_of(const LeaderHint& hint) const {
 // Takes over what a message says of a newer epoch, or of who leads this one.  False: it cannot be true.
 bool QuorumState::follow(const LeaderHint& hint, Actions& actions, Instant now) {
   const bool can_be_true = is_consistent(hint.epoch, hint.leader_id);
-  if (!can_be_true && hint.leader_id == config_.local.id && hint.epoch > epoch_) {
+  if (!can_be_true && hint.leader_id == config_.local.id && hint.epoch >= epoch_) {
+    twin_epoch_ = std::max(twin_epoch_, hint.epoch);
     actions.push_back(ReportViolation{fmt::format(
         "the leader of epoch {} has the node.id {} of this node: the id is taken, or this node has lost its disk",
         hint.epoch.value, config_.local.id.value)});

@@ -127,6 +127,8 @@ class QuorumState {
 
   Epoch epoch() const { return epoch_; }
   std::optional<NodeId> leader_id() const;
+  // Returns the last epoch whose leader was another process with the id of this node, or 0.
+  Epoch twin_epoch() const { return twin_epoch_; }
   // Returns where a replica listens: a voter, or the leader, which an observer may know before its voters.  Empty: not
   // known.
   std::vector<Endpoint> endpoints_of(NodeId id) const;
@@ -199,6 +201,7 @@ class QuorumState {
   std::mt19937_64 random_;
   RequestPacing pacing_;
   Epoch epoch_{0};
+  Epoch twin_epoch_{0};
   State state_;
   // As last announced.  A leader's own counts from the first record of its epoch that is committed.
   std::optional<Offset> high_watermark_;

@@ -152,6 +152,23 @@ class Replacement(ClusterTest):
     def test_a_controller_keeps_its_id_against_a_copy_of_its_disk(self) -> None:
         self.assert_keeps_its_id("controller", True, "This disk is a copy of the controller")
 
+    def test_a_controller_keeps_its_id_when_all_nodes_stall(self) -> None:
+        running = self.start_with_standby("controller")
+        twin = self.twin_of(running, AUTO_JOIN, "controller")
+        twin.launch()
+        wait_for_line(twin, "Kafka Server started")
+        stalled = sorted([*self.cluster.pure_controllers, twin], key=lambda node: node is not running)
+
+        for node in stalled:
+            freeze(node.process.pid)
+        time.sleep(7)  # Longer than the dispute about an id.
+        for node in stalled:  # The first one usually wins the election, and the twin cannot fetch from it.
+            os.kill(node.process.pid, signal.SIGCONT)
+
+        self.assert_stops(twin, "no longer registered as controller")
+        self.assertIsNone(running.process.poll())
+        self.assertNotIn("Removed the former disk", twin.log.read_text())
+
     def test_a_replaced_controller_stops_when_it_wakes_up(self) -> None:
         old = self.start_with_standby("controller")
         freeze(old.process.pid)

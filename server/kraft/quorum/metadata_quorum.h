@@ -191,6 +191,7 @@ class MetadataQuorum {
   // Who leads, as far as is known.  A leader that has resigned is none any more.
   std::optional<NodeId> leader_id() const;
   std::vector<storage::Endpoint> endpoints_of(NodeId id) const;
+  Epoch twin_epoch() const { return quorum_.twin_epoch(); }
   Offset high_watermark() const { return high_watermark_; }
   Offset log_end_offset() const { return next_offset_; }
   QuorumDescription describe();
