@@ -17,6 +17,7 @@ import unittest
 from harness.console_node import AUTHORIZER
 from harness.kafka_messages import fetch
 from harness.tenants.described_client import rule
+from harness.registry import ENABLED, avro_record
 from harness.tenants.hosting import Host
 from operations.console.browser import ENTER, TOO_WIDE, Browser, wait_for
 from operations.console.three_nodes import ConsoleCluster
@@ -36,7 +37,8 @@ SCREENS = (
     ("brokers", "brokers", "td", "running"), ("broker", "brokers/1", "td", "log.dirs"), ("quorum", "quorum", "td", "leader"),
     ("transactions", "transactions", "td", "Ongoing"), ("users", "users", "td", "SCRAM-SHA-512"), ("acls", "acls", "td", "User:alice"),
     ("quotas", "quotas", "td", "10 MiB/s"), ("log-dirs", "log-dirs", "td", "online"), ("tenants", "tenants", "td", "zenith"),
-    ("tenant", "tenants/acme", "td", "max.topics"),
+    ("tenant", "tenants/acme", "td", "max.topics"), ("schema", "schemas/refunds-value", "ins", "long"),
+    ("deletions", "deletions", "td", "invoices"),
 )
 SICK_SCREENS = (("sick-overview", "overview", "dd", "Degraded"), ("sick-topics", "topics", "td", "≥"),
                 ("sick-topic", "topics/orders", "td", "offline"), ("sick-groups", "groups", "td", "≥"))
@@ -68,6 +70,10 @@ def populate(api: ConsoleCluster, host: Host) -> None:
     api.must("PATCH", "topics/orders/configs", {"configs": {"retention.ms": "259200000", "segment.bytes": "268435456"}})
     api.must("PATCH", "topics/page-views/configs", {"configs": {"follower.replication.throttled.replicas": "*"}})
     api.must("PATCH", "brokers/2/configs", {"configs": {"follower.replication.throttled.rate": "1000"}})
+    for amount in ("int", "long"):
+        api.must("POST", "schemas/refunds-value", {"schema": json.dumps(avro_record("Refund", order="string", cents=amount))})
+    api.create_topics(["invoices"], 3)
+    api.must("DELETE", "topics/invoices")
     host.create("acme", "listeners=one", "max.topics=100")
     host.create("zenith", "listeners=two")
 
@@ -75,7 +81,8 @@ def populate(api: ConsoleCluster, host: Host) -> None:
 class LargeCluster(unittest.TestCase):
     def setUp(self) -> None:
         self.api = ConsoleCluster(self.enterContext(contextlib.ExitStack()))
-        hosts = [Host(node, **AUTHORIZER, **{"muir.tenants.usage.interval.ms": "10000"}) for node in self.api.nodes]
+        settings = {**AUTHORIZER, **ENABLED, "muir.tenants.usage.interval.ms": "10000", "muir.undelete.retention.ms": "86400000"}
+        hosts = [Host(node, **settings) for node in self.api.nodes]
         self.api.start()
         populate(self.api, hosts[0])
         self.browser = Browser(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))))

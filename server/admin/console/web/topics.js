@@ -100,7 +100,7 @@ async function topicList(view) {
     numberColumn("Groups", "group_count", (count, topic) => (count ? link(count, "topics", topic.name, "groups") : muted(format.integer(count)))),
   ], topics, { filter: "Filter topics", empty: "The cluster has no topics." });
   followDetails(view, topics, list);
-  return [heading("Topics", muted(format.plural(topics.length, "topic")), link("Deletions", "deletions"), createAction(view)), card(null, list)];
+  return [heading("Topics", muted(format.plural(topics.length, "topic")), createAction(view), link("Deletions", "deletions")), card(null, list)];
 }
 
 function topicTiles(view, topic) {
