@@ -60,6 +60,8 @@ func (m *member) run(ctx context.Context, protocol string) {
 		kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.DisableAutoCommit(),
 		kgo.BlockRebalanceOnPoll(), kgo.SessionTimeout(session), kgo.HeartbeatInterval(heartbeat),
 		kgo.FetchMaxWait(500 * time.Millisecond), kgo.MetadataMinAge(250 * time.Millisecond),
+		// With KIP-848, a member without partitions keeps dialling a dead coordinator until it refreshes its metadata.
+		kgo.MetadataMaxAge(2 * heartbeat),
 		kgo.OnPartitionsAssigned(m.changed("assigned")), kgo.OnPartitionsRevoked(m.changed("revoked")),
 		kgo.OnPartitionsLost(m.changed("lost"))}
 	switch protocol {
