@@ -55,8 +55,11 @@ public final class RunTests {
         Thread thread =
             new Thread(() -> launcher().execute(request(List.of(DiscoverySelectors.selectUniqueId(id))), report), "suites-test");
         thread.setUncaughtExceptionHandler((failed, e) -> report.print("FAIL", id, e.toString()));
-        thread.start();
-        thread.join(METHOD_MS_MAX);
+        // The console consumer counts its records in a static field, so its tests take turns.
+        synchronized (id.matches(".*Console(Share)?ConsumerTest.*") ? RunTests.class : new Object()) {
+            thread.start();
+            thread.join(METHOD_MS_MAX);
+        }
         if (thread.isAlive()) report.print("FAIL", id, "hangs at " + Arrays.toString(thread.getStackTrace()));
         return null;
     }
