@@ -61,7 +61,7 @@ class RawConnection:
         return self.receive()
 
     def _read(self, size):
-        data = b""
+        data = bytearray()
         while len(data) < size:
             try:
                 part = self.socket.recv(min(size - len(data), RECEIVED_AT_ONCE_BYTES))
@@ -70,4 +70,4 @@ class RawConnection:
             if not part:
                 return None
             data += part
-        return data
+        return bytes(data)
