@@ -37,7 +37,8 @@ EFFECTS = {
     "streams-groups-rejoin": [Effect({"rejoined"}, "streams-streams")],
     "offset-transactions-abort": [Effect({"error"}, "spanning-commit", "spanning-abort|copier"), IN_STREAMS],
     "open-transactions-abort": [Effect({"error"}, "spanning-(commit|records)", "spanning-abort|copier|transactional"), IN_STREAMS],
-    "transactional-producers-fenced": [Effect({"error", "fatal"}, "spanning-.*|copier|transactional", "streams-.*"), IN_STREAMS],
+    # If librdkafka is aborting anyway, it gets a new producer id without telling the application.
+    "transactional-producers-fenced": [Effect({"error", "fatal"}, "spanning-.*|copier", "transactional|streams-.*"), IN_STREAMS],
 }
 
 
