@@ -37,8 +37,7 @@ EFFECTS = {
     "streams-groups-rejoin": [Effect({"rejoined"}, "streams-streams")],
     "offset-transactions-abort": [Effect({"error"}, "spanning-commit", "spanning-abort|copier"), IN_STREAMS],
     "open-transactions-abort": [Effect({"error"}, "spanning-(commit|records)", "spanning-abort|copier|transactional"), IN_STREAMS],
-    # If librdkafka is aborting anyway, it gets a new producer id without telling the application.
-    "transactional-producers-fenced": [Effect({"error", "fatal"}, "spanning-.*|copier", "transactional|streams-.*"), IN_STREAMS],
+    "transactional-producers-fenced": [Effect({"error", "fatal"}, "spanning-.*|copier|transactional", "streams-.*"), IN_STREAMS],
 }
 
 
@@ -63,7 +62,8 @@ class DeniedInternalTopics(unittest.TestCase):
         allowed: set[str] = set()
         for code in codes:
             for effect in EFFECTS.get(code, []):
-                if re.fullmatch(effect.certain, role):
+                # If librdkafka is aborting anyway, it gets a new producer id without telling the application.
+                if re.fullmatch(effect.certain, role) and client != "rdkafka-transactional":
                     self.assertTrue(kinds & effect.kinds, f"{client} has not noticed {code}")
                 if re.fullmatch(f"{effect.certain}|{effect.possible}", role):
                     allowed |= effect.kinds
