@@ -453,6 +453,7 @@ Task<void> NetServer::deal(ListeningSocket::Accepted accepted, const Listener& l
 void NetServer::begin_serving(ShardConnections& home, NewConnection& accepted) {
   auto& [fd, session, tls, revocations, passed] = accepted;
   auto transport = tls ? tls_transport(home.shard, fd, std::move(tls), home.tls) : plain_transport(home.shard, fd);
+  use_handshake_queue(*transport, home.handshakes);
   if (revocations) reject_revoked(*transport, std::move(revocations));
   runner_.start(home, std::move(session), std::move(transport), passed ? &*passed : nullptr);
 }

@@ -11,6 +11,7 @@
 #include "server/runtime/shard.h"
 #include "server/tenancy/tenant/tenant_session.h"
 #include "server/transport/errc.h"
+#include "server/transport/handshake_queue.h"
 #include "server/transport/tls_transport.h"
 
 namespace muir::server {
@@ -81,6 +82,7 @@ class ShardConnections {
   RequestMemory requests;
   UnsentResponses held_answers;
   TlsWorkbench tls;
+  HandshakeQueue handshakes;
   boost::intrusive::list<Connection> open;
   AccessWatch access;
   TaskGroup broker_tasks;

@@ -12,6 +12,7 @@
 #include "server/runtime/cpu_account.h"
 #include "server/transport/client_certificates.h"
 #include "server/transport/errc.h"
+#include "server/transport/handshake_queue.h"
 #include "server/transport/kernel_tls.h"
 
 namespace muir::server {
@@ -19,6 +20,9 @@ namespace {
 
 constexpr std::size_t kHandshakeReadBytes = 16 * 1024;
 constexpr std::size_t kLingerBytesMax = 64 * 1024;  // The maximum to read from a peer after a failed handshake.
+
+// A handshake that has begun skips the queue for so many steps.  A client's messages may arrive one by one.
+constexpr std::uint8_t kPriorityStepsMax = 8;
 
 // A transport that encrypts and decrypts the bytes of another transport.  It keeps received bytes until the connection
 // reads them; between requests there are none.  Where it can, the kernel encrypts instead of the filter (ADR 079).
@@ -71,12 +75,14 @@ class TlsTransport final : public Transport {
   std::string failure() const override { return filter_.reason(); }
   std::string server_name() const override { return filter_.server_name(); }
   auth::TlsFilter& filter() { return filter_; }
+  void use_queue(HandshakeQueue& queue) { queue_ = &queue; }
 
  private:
   Task<Result<>> shake_hands_or_reject();
   Task<Result<>> shake_hands();
   Result<auth::TlsFilter::Progress> continue_handshake(ByteView in);
   Task<Result<>> await_more();
+  Task<void> await_turn();
   Task<void> turn_away();
   static bool is_refusal(const Error& error) {
     return error == auth::TlsErrc::handshake_failed || error == auth::TlsErrc::unknown_principal;
@@ -90,11 +96,15 @@ class TlsTransport final : public Transport {
   const std::unique_ptr<Transport> socket_;
   auth::TlsFilter filter_;
   TlsWorkbench* bench_;
-  OwnedBytes unread_;  // Received and not yet processed by the filter.
-  OwnedBytes unsent_;  // Encrypted and not yet sent, from unsent_from_ on.
+  HandshakeQueue* queue_ = nullptr;         // Null on the client's side.
+  HandshakeQueue::Place* place_ = nullptr;  // Set while the handshake waits in it.
+  OwnedBytes unread_;                       // Received and not yet processed by the filter.
+  OwnedBytes unsent_;                       // Encrypted and not yet sent, from unsent_from_ on.
   std::size_t unsent_from_ = 0;
   std::size_t owed_ = 0;  // The number of plain bytes in unsent_ that are not yet reported to the caller as sent.
   std::optional<std::chrono::nanoseconds> handshake_time_;  // Absent if it is not measured.
+  std::uint8_t priority_steps_ = 0;
+  bool has_begun_ = false;  // The server has accepted a ClientHello.
   bool is_closed_ = false;
   bool kernel_encrypts_ = false;
 };
@@ -133,10 +143,24 @@ Task<Result<>> TlsTransport::await_more() {
   co_return co_await socket_->wait_readable();
 }
 
+// A signature costs as much as a hundred small requests, so each step has its own loop turn.
+Task<void> TlsTransport::await_turn() {
+  if (queue_ == nullptr || is_closed_ || (has_begun_ && priority_steps_ < kPriorityStepsMax)) {
+    ++priority_steps_;
+    co_await YieldToLoop(YieldToLoop::Line::unauthenticated);
+    co_return;
+  }
+  HandshakeQueue::Place place;
+  place_ = &place;
+  co_await queue_->wait(place);
+  place_ = nullptr;
+}
+
 Result<auth::TlsFilter::Progress> TlsTransport::continue_handshake(ByteView in) {
   if (handshake_time_) *handshake_time_ -= CpuAccount::thread_time();
   const auto progress = filter_.handshake(in, unsent_);
   if (handshake_time_) *handshake_time_ += CpuAccount::thread_time();
+  has_begun_ = has_begun_ || filter_.is_paused() || !unsent_.empty();
   keep(in);
   return progress;
 }
@@ -151,14 +175,14 @@ Task<Result<>> TlsTransport::shake_hands_or_reject() {
 Task<Result<>> TlsTransport::shake_hands() {
   const auto connected = co_await socket_->handshake();
   if (!connected) co_return connected.error();
-  if (filter_.is_paused()) co_await YieldToLoop(YieldToLoop::Line::unauthenticated);
+  if (filter_.is_paused()) co_await await_turn();
   if (is_closed_) co_return NetErrc::closed_by_us;
   const auto begun = continue_handshake(unread_);  // A client sends the first message, and a paused server responds.
   if (!begun) co_return begun.error();
   for (;;) {
     const auto more = co_await await_more();
     if (!more) co_return more.error();
-    co_await YieldToLoop(YieldToLoop::Line::unauthenticated);  // A signature costs as much as a hundred small requests.
+    co_await await_turn();
     if (is_closed_) co_return NetErrc::closed_by_us;
     const auto received = receive(kHandshakeReadBytes);
     if (!received && received.error() == NetErrc::would_block) continue;
@@ -297,6 +321,7 @@ bool TlsTransport::is_closed_by_peer() {
 
 void TlsTransport::close() {
   if (std::exchange(is_closed_, true)) return;
+  if (place_ != nullptr) place_->leave();
   if (kernel_encrypts_) {
     send_close_notify(socket_->fd());
   } else if (owed_ == 0) {
@@ -318,6 +343,10 @@ std::unique_ptr<Transport> tls_transport(Shard& shard, int connected_fd,
 
 void reject_revoked(Transport& transport, std::shared_ptr<const auth::Revocations> revocations) {
   if (auto* const tls = dynamic_cast<TlsTransport*>(&transport)) tls->filter().use_revocations(std::move(revocations));
+}
+
+void use_handshake_queue(Transport& transport, HandshakeQueue& queue) {
+  if (auto* const tls = dynamic_cast<TlsTransport*>(&transport)) tls->use_queue(queue);
 }
 
 std::string client_certificate_ids(Transport& transport) {

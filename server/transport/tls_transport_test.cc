@@ -1,8 +1,6 @@
 #include "server/transport/tls_transport.h"
 
-#include <algorithm>
 #include <array>
-#include <functional>
 #include <optional>
 
 #include <fcntl.h>
@@ -179,55 +177,6 @@ TEST_F(TlsTransportTest, PlainTextFailsTheHandshakeWithoutAnAlert) {
   EXPECT_EQ(shaken->error(), auth::TlsErrc::not_tls);
   std::byte byte;
   EXPECT_EQ(::recv(theirs, &byte, 1, 0), -1);
-}
-
-// Many handshakes can continue at the same time; each loop turn runs one step of one of them.
-TEST_F(TlsTransportTest, RunsOneHandshakeStepPerLoopTurn) {
-  constexpr std::size_t kOthers = 5;
-  struct Other {
-    std::unique_ptr<Transport> ours;
-    int theirs = -1;
-    std::optional<Result<auth::Principal>> shaken;
-    bool has_response() const {
-      std::byte byte;
-      return ::recv(theirs, &byte, 1, MSG_PEEK | MSG_DONTWAIT) == 1;
-    }
-  };
-  auth::TestPeer client({.version = TLS1_3_VERSION});
-  client.step();
-  const OwnedBytes hello = client.take();
-  auto context = auth::TlsContext::create(auth::test_settings(), "SSL", clock);
-  std::array<Other, kOthers> others;
-  for (Other& other : others) {
-    std::array<int, 2> ends{};
-    ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM, 0, ends.data()), 0);
-    other.theirs = ends[0];
-    other.ours = tls_transport(shard, ends[1], *context, *bench);
-    ASSERT_EQ(::send(other.theirs, hello.data(), hello.size(), MSG_NOSIGNAL), static_cast<ssize_t>(hello.size()));
-  }
-  struct Start final : Message {
-    std::function<void()> work;
-    void run() override { work(); }
-  } start;
-  start.work = [&] {
-    for (Other& other : others) tasks.spawn("handshake", note(other.ours->handshake(), other.shaken));
-  };
-  shard.send(start);
-  const auto responses = [&] { return std::ranges::count_if(others, &Other::has_response); };
-  for (std::ptrdiff_t before = 0, turns = 0; before < static_cast<std::ptrdiff_t>(kOthers); ++turns) {
-    ASSERT_LT(turns, 100);
-    shard.run_turn();
-    const auto now = responses();
-    EXPECT_LE(now, before + 1);
-    before = now;
-  }
-  run_on(shard, [&] {
-    for (Other& other : others) other.ours->close();
-  });
-  run_on(shard, [&] {
-    for (Other& other : others) other.ours.reset();
-  });
-  for (const Other& other : others) ::close(other.theirs);
 }
 
 }  // namespace

@@ -1,0 +1,148 @@
+#include "server/transport/handshake_queue.h"
+
+#include <algorithm>
+#include <array>
+#include <deque>
+#include <functional>
+#include <optional>
+
+#include <gtest/gtest.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "auth/tls/peer_testing.h"
+#include "server/transport/fake_transport_testing.h"
+#include "server/transport/tls_transport.h"
+
+namespace muir::server {
+namespace {
+
+// A crowd of TLS clients that have connected to one shard, and have sent nothing yet.
+struct HandshakeQueueTest : ::testing::Test {
+  static constexpr int kClients = 40;
+
+  struct Client {
+    auth::TestPeer peer{{.version = TLS1_3_VERSION}};
+    std::unique_ptr<Transport> server;
+    int socket = -1;
+    bool has_response = false;
+    std::optional<bool> has_succeeded;
+
+    void send(ByteView bytes) const { ::send(socket, bytes.data(), bytes.size(), MSG_NOSIGNAL); }
+
+    void receive() {
+      std::array<std::byte, 4096> bytes{};
+      for (ssize_t count = 0; (count = ::recv(socket, bytes.data(), bytes.size(), MSG_DONTWAIT)) > 0;) {
+        has_response = true;
+        peer.give(ByteView(bytes).first(static_cast<std::size_t>(count)));
+      }
+      peer.step();
+    }
+
+    void respond() {
+      receive();
+      send(peer.take());
+    }
+
+    Task<void> serve() {
+      const auto principal = co_await server->handshake();
+      has_succeeded = principal.has_value();
+    }
+  };
+
+  ManualClock clock;
+  Shard shard{ShardId{0}, "test", clock};
+  TlsWorkbench bench;
+  HandshakeQueue queue;
+  std::deque<Client> clients{kClients};
+  TaskGroup tasks;
+
+  void SetUp() override {
+    const auto context = auth::TlsContext::create(auth::test_settings(), "SSL", clock);
+    for (Client& client : clients) {
+      std::array<int, 2> ends{};
+      ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM, 0, ends.data()), 0);
+      client.socket = ends[0];
+      client.server = tls_transport(shard, ends[1], *context, bench);
+      use_handshake_queue(*client.server, queue);
+      run_on(shard, [&] { tasks.spawn("handshake", client.serve()); });
+    }
+  }
+
+  void TearDown() override {
+    for (Client& client : clients) {
+      run_on(shard, [&] { client.server->close(); });
+      run_on(shard, [&] { client.server.reset(); });
+      ::close(client.socket);
+    }
+  }
+
+  void exchange(int turns) {
+    for (int turn = 0; turn < turns; ++turn) {
+      std::ranges::for_each(clients, &Client::respond);
+      shard.run_turn();
+    }
+  }
+
+  auto begun() const { return std::ranges::count_if(clients, &Client::has_response); }
+  auto succeeded() const { return std::ranges::count(clients, std::optional(true), &Client::has_succeeded); }
+};
+
+TEST_F(HandshakeQueueTest, FinishesHandshakesBeforeItBeginsMore) {
+  for (int turn = 0; turn < 4 * kClients; ++turn) {
+    exchange(1);
+    ASSERT_LE(begun() - succeeded(), 3);
+  }
+  EXPECT_EQ(succeeded(), kClients);
+}
+
+TEST_F(HandshakeQueueTest, RunsOneStepPerLoopTurn) {
+  exchange(5);
+  std::ranges::for_each(clients, &Client::receive);
+  EXPECT_EQ(begun() + succeeded(), 5);
+}
+
+TEST_F(HandshakeQueueTest, ServesBothTheOldestAndTheNewest) {
+  exchange(10);
+  EXPECT_EQ(clients[1].has_succeeded, true);
+  EXPECT_EQ(clients.back().has_succeeded, true);
+  EXPECT_FALSE(clients[kClients / 2].has_response);
+}
+
+TEST_F(HandshakeQueueTest, ClientsThatStopInTheMiddleDelayNobody) {
+  std::for_each(clients.begin() + 1, clients.end(), std::mem_fn(&Client::respond));
+  run_turns(shard);
+  for (int turn = 0; turn < 2; ++turn) {
+    clients.front().respond();
+    shard.run_turn();
+  }
+  EXPECT_EQ(clients.front().has_succeeded, true);
+}
+
+TEST_F(HandshakeQueueTest, ClientsThatSendSingleBytesLoseTheirPriority) {
+  std::for_each(clients.begin() + 1, clients.end(), std::mem_fn(&Client::respond));
+  const std::string record = "\x17\x03\x03\x10" + std::string(12, 'x');
+  for (const char byte : record) {
+    run_turns(shard);
+    std::for_each(clients.begin() + 1, clients.end(), [&](Client& one) { one.send(as_bytes(std::string(1, byte))); });
+  }
+  for (int turn = 0; turn < 6; ++turn) {
+    clients.front().respond();
+    shard.run_turn();
+  }
+  EXPECT_EQ(clients.front().has_succeeded, true);
+}
+
+TEST_F(HandshakeQueueTest, AClosedConnectionLeavesTheQueue) {
+  exchange(1);
+  Client& closed = clients[kClients / 2];
+  closed.server->close();
+  EXPECT_FALSE(closed.has_succeeded.has_value());
+  exchange(4);
+  EXPECT_EQ(closed.has_succeeded, false);
+  exchange(4 * kClients);
+  EXPECT_EQ(succeeded(), kClients - 1);
+}
+
+}  // namespace
+}  // namespace muir::server
