@@ -335,7 +335,7 @@ if(MUIR_UNIT_TESTS)
   # `./dev test` runs the unit tests of the core.  CI compiles the others only with the sanitizers.
   set_property(TEST wire/codec wire/generator wire/record storage/log storage/replication storage/raft auth/acl auth/sasl
                server/config server/kraft/controller server/replica/partitions server/coordinator/group
-               server/coordinator/transaction server/handlers APPEND PROPERTY LABELS first)
+               server/coordinator/transaction server/net server/handlers APPEND PROPERTY LABELS first)
 endif()
 muir_runs_rarely(server/config server/config/container server/config/documentation server/client/admin
                  server/client/balancer server/client/doctor server/broker/telemetry server/handlers/telemetry

@@ -78,7 +78,6 @@ Connection::Connection(const BeginRequest& begin_request, Session session, std::
       session_(std::move(session)),
       transport_(std::move(transport)),
       limits_(limits),
-      request_memory_(memory.requests),
       frames_(*transport_, memory.pool, memory.requests, memory.requests.account_of(account_name(session_)),
               session_.is_authenticated ? limits.frame_bytes_max : limits.unauthenticated_frame_bytes_max),
       answers_(*transport_, memory.answers) {
@@ -194,7 +193,7 @@ bool Connection::is_too_slow(Instant now) {
 // A client that no tenant admits keeps the limits of unauthenticated clients.
 void Connection::client_is_known() {
   frames_.set_frame_bytes_max(is_known(session_) ? limits_.frame_bytes_max : limits_.unauthenticated_frame_bytes_max);
-  frames_.set_account(request_memory_.account_of(account_name(session_)));
+  frames_.set_account(account_name(session_));
   if (session_.tenant == nullptr) return;
   // Each tenant has a limit of connections, so those of vanished clients would lock out the others.
   if (!is_probed_urgently_) probe_for_vanished_peer(transport_->fd(), kPeerCheckInterval);

@@ -133,7 +133,6 @@ class Connection final : public boost::intrusive::list_base_hook<>, private Time
   Session session_;
   std::unique_ptr<Transport> transport_;
   const Limits& limits_;
-  RequestMemory& request_memory_;
   FrameReader frames_;
   ResponseQueue answers_;
   Instant last_active_{};

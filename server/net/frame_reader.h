@@ -69,7 +69,7 @@ class FrameReader {
 
   // Set the size limit and the memory account of the next frames.  Both change when the client authenticates.
   void set_frame_bytes_max(std::size_t bytes) { frame_bytes_max_ = bytes; }
-  void set_account(RequestMemory::AccountRef account) { account_ = std::move(account); }
+  void set_account(std::string_view name) { account_ = budget_.account_of(name); }
 
   // With this, next() fails with frame_size_invalid if the first bytes are those of an HTTP method.
   void look_for_http() { looks_for_http_ = true; }

@@ -76,7 +76,7 @@ std::size_t ResponseQueue::drop_all() {
 // Closes the transport.  The first failure is the one that is reported.
 void ResponseQueue::fail(Error error) {
   if (!ending_) ending_ = error;
-  failure_ = ending_;
+  has_failed_ = true;
   transport_.close();
 }
 
@@ -119,7 +119,7 @@ void ResponseQueue::note_held() { held_.hold(*this, static_cast<std::int64_t>(ou
 // Records that `count` responses are finished.  Call it last: it resumes the reader, which may end the connection.
 void ResponseQueue::have_left(std::size_t count) {
   unwritten_ -= count;
-  if (ending_ && !failure_ && outbox_.is_empty()) fail(ending_);
+  if (ending_ && !has_failed_ && outbox_.is_empty()) fail(ending_);
   if (space_ != nullptr && unwritten_ <= space_wanted_) std::exchange(space_, nullptr)->complete(true);
 }
 
@@ -131,7 +131,7 @@ Task<Result<>> ResponseQueue::wait_until(std::size_t waiting_max) {
     space_ = &space;
     co_await space;
   }
-  if (failure_) co_return failure_;
+  if (has_failed_) co_return ending_;
   co_return ok();
 }
 

@@ -81,8 +81,8 @@ class ResponseQueue final : private TurnEnd, private UnsentResponses::Holder {
   std::uint64_t writes_ = 0;
   bool is_finishing_ = false;
   bool is_sending_ = false;
-  Error ending_;   // Set when a request fails: the responses in the outbox are still sent, later ones are not.
-  Error failure_;  // Set when nothing more is sent.
+  bool has_failed_ = false;  // Nothing more is sent, because of `ending_`.
+  Error ending_;  // Set when a request fails: the responses in the outbox are still sent, later ones are not.
 };
 
 }  // namespace muir::server
