@@ -27,6 +27,8 @@ GROWTH_MIB_MAX = 80  # The heap keeps what earlier requests have freed.  Without
 TIMES, PARTITIONS, PRODUCERS = 2000, 20, 100
 NAME, LONG_NAME = "large", "n" * 30_000
 TENANT = {"muir.tenants.listeners": "TENANT", "muir.tenant.acme.listeners": "TENANT", "muir.tenant.acme.super.users": "User:ANONYMOUS"}
+# The default rates would reject the requests before they have a response.
+TENANT |= {f"muir.tenant.acme.max.{what}.per.second": "1000000000" for what in ("changes", "topic.mutations")}
 SETTINGS = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS",
             "offsets.topic.num.partitions": "1", "transaction.state.log.num.partitions": "1", "muir.shards": "2",
             "group.initial.rebalance.delay.ms": "0", "share.coordinator.state.topic.replication.factor": "1",
