@@ -6,14 +6,15 @@ import time
 from collections.abc import Callable, Iterator
 
 from harness.cluster.cluster import Cluster
-from harness.cluster.cluster_state import delete_topic, partitions_of
+from harness.cluster.cluster_state import partitions_of
 from harness.group_messages import call, committed_offsets, coordinator_of, expect_no_error
 from harness.kafka_messages import create_topic
 from harness.polling import eventually
 from harness.raw_connection import RawConnection
+from harness.schema_client import call_once
 
 TOPIC, GROUPS = "deleted-during-a-fault", [f"group-{number}" for number in range(6)]
-UNKNOWN_TOPIC_OR_PARTITION, TOPIC_ALREADY_EXISTS = 3, 36
+TOPIC_ALREADY_EXISTS = 36
 SECONDS_MAX = 90
 
 
@@ -46,10 +47,12 @@ def create_with_offsets(cluster: Cluster) -> None:
         keep_trying(f"{group} has an offset", lambda group=group: commit_offset(address, group))
 
 
-def delete_after(cluster: Cluster, seconds: float, topic: str) -> None:
+def delete_after(cluster: Cluster, seconds: float, topic_id: bytes) -> None:
+    """A broker that was cut off forwards its request late.  By name, that would delete the topic of the next fault."""
     def is_deleted_by(address: str) -> bool:
-        with contextlib.suppress(OSError):
-            return delete_topic(address, topic) in (0, UNKNOWN_TOPIC_OR_PARTITION)
+        with contextlib.suppress(OSError), RawConnection(address, 5) as connection:
+            response = call_once(connection, "DeleteTopics", 6, topics=[{"name": None, "topic_id": topic_id}], timeout_ms=4000)
+            return response.responses[0].error_code in ("NONE", "UNKNOWN_TOPIC_ID")
         return False
 
     time.sleep(seconds)
@@ -74,7 +77,10 @@ def check_nothing_is_left(cluster: Cluster) -> None:
 @contextlib.contextmanager
 def deleting(cluster: Cluster, after_seconds: float, topic: str = TOPIC) -> Iterator[None]:
     """Deletes a topic, by default that of create_with_offsets(), in the background, and waits for that at the end."""
+    address = cluster.nodes[0].address
+    keep_trying("the topic is known", lambda: bool(partitions_of(address, topic)))
+    (described,) = call(address, "Metadata", 12, topics=[{"name": topic}], allow_auto_topic_creation=False).topics
     with concurrent.futures.ThreadPoolExecutor(1) as thread:
-        deleted = thread.submit(delete_after, cluster, after_seconds, topic)
+        deleted = thread.submit(delete_after, cluster, after_seconds, expect_no_error("Metadata", described).topic_id)
         yield
         deleted.result()
