@@ -56,8 +56,9 @@ class Crowd(threading.Thread):
         await asyncio.sleep(number / 200)
         began = time.monotonic()
         while not self.ends:
-            with contextlib.suppress(OSError, asyncio.IncompleteReadError):
+            with contextlib.suppress(OSError, asyncio.IncompleteReadError), contextlib.ExitStack() as cleanup:
                 reader, writer = await asyncio.open_connection(self.address[0], self.address[1], ssl=self.tls)
+                cleanup.callback(writer.close)
                 await call(request_frame("SaslHandshake", 1, mechanism=MECHANISM))
                 scram = Scram(MECHANISM, "app", "pass-word")
                 challenge = await call(request_frame("SaslAuthenticate", 0, auth_bytes=scram.first()))
@@ -68,7 +69,6 @@ class Crowd(threading.Thread):
                         self.counts[number] += 1
                         await asyncio.sleep(0.5)
                         began = time.monotonic()
-            writer.close()
 
     def run(self) -> None:
         async def write_all() -> None:
