@@ -21,6 +21,8 @@ class NameServer:
     def __init__(self) -> None:
         self.hosts: dict[str, str] = {}
         self.ignored: set[str] = set()  # Names, and addresses of machines.
+        self.waiting: list[tuple[bytes, tuple[str, int]]] = []  # The ignored queries, with their senders.
+        self.lock = threading.Lock()
         self.socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         self.socket.bind((CLIENTS.host, 53))
         replace_file("/etc/resolv.conf", [f"nameserver {CLIENTS.host}"])
@@ -33,22 +35,33 @@ class NameServer:
 
     @contextlib.contextmanager
     def ignoring(self, name_or_host: str) -> Iterator[None]:
+        """Responds at the end.  Otherwise look-ups would hang until the C library's time-out, during the next fault."""
         self.ignored.add(name_or_host)
         try:
             yield
         finally:
-            self.ignored.remove(name_or_host)
+            with self.lock:
+                self.ignored.remove(name_or_host)
+                waiting, self.waiting = self.waiting, []
+                for query, sender in waiting:
+                    self.respond(query, sender)
 
     def serve(self) -> None:
         while True:
             query, sender = self.socket.recvfrom(512)
-            labels, at = [], HEADER.size
-            while size := query[at]:
-                labels.append(query[at + 1:at + 1 + size].decode())
-                at += 1 + size
-            name, question = ".".join(labels), query[HEADER.size:at + 5]
-            if sender[0] == CLIENTS.host or not {name, sender[0]} & self.ignored:
-                self.socket.sendto(self.response(int.from_bytes(query[:2]), name, question), sender)
+            with self.lock:
+                self.respond(query, sender)
+
+    def respond(self, query: bytes, sender: tuple[str, int]) -> None:
+        labels, at = [], HEADER.size
+        while size := query[at]:
+            labels.append(query[at + 1:at + 1 + size].decode())
+            at += 1 + size
+        name, question = ".".join(labels), query[HEADER.size:at + 5]
+        if sender[0] == CLIENTS.host or not {name, sender[0]} & self.ignored:
+            self.socket.sendto(self.response(int.from_bytes(query[:2]), name, question), sender)
+        else:
+            self.waiting.append((query, sender))
 
     def response(self, query_id: int, name: str, question: bytes) -> bytes:
         if name not in self.hosts:
