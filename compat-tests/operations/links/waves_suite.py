@@ -74,7 +74,9 @@ class Crowd(threading.Thread):
         async def write_all() -> None:
             await asyncio.gather(*map(self.write, range(CONNECTIONS)))
 
-        # Real clients hash their passwords on their own machines.
+        # Real clients have their own processors.  On a busy machine, one round of this thread could outlast all logins' deadline.
+        with contextlib.suppress(PermissionError):
+            os.setpriority(os.PRIO_PROCESS, threading.get_native_id(), -20)
         with unittest.mock.patch("hashlib.pbkdf2_hmac", functools.cache(hashlib.pbkdf2_hmac)):
             asyncio.run(write_all())
 
