@@ -54,6 +54,9 @@ Actions QuorumState::receive(const VoteRequest& request, Instant now) {
 
   const bool granted = can_grant(request);
   if (granted && !request.pre_vote) remember_vote(request.candidate, actions, now);
+  // Followers miss a silent leader at the same moment.  If both went on, each would vote for itself.
+  const bool has_rival = granted && request.pre_vote && std::holds_alternative<ProspectiveState>(state_);
+  if (has_rival && request.candidate.id < config_.local.id) give_up_prospect(actions, now);
   answer_vote(QuorumError::none, granted, actions);
 
   // Voters that lack the removal of this replica may need its vote, and cannot get it.  So it stands itself, without a
