@@ -15,6 +15,7 @@ from typing import NamedTuple
 from harness.cluster.cluster import Cluster
 from harness.cursor import Cursor
 from harness.kafka_messages import create_topic, produce
+from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 from harness.record_reader import HEADER, values_of
@@ -73,6 +74,10 @@ class Probes:
                         self.acknowledged[partition].append(time.time())
                     if self.stopping.wait(PROBE_INTERVAL_SECONDS):
                         return
+
+    def wait_for_progress(self, since: float) -> None:
+        """Without this wait, the pauses of two faults could count as one."""
+        eventually("each partition acknowledges again", lambda: all(times[-1] > since for times in self.acknowledged), 90)
 
     def stop(self) -> list[list[float]]:
         """Returns for each partition the times of its acknowledgements, and then the present time."""

@@ -67,13 +67,15 @@ def suffer_one(scene: SceneWithNames, fault: Fault) -> Harm:
     return harm
 
 
-def suffer(scene: SceneWithNames, seconds: float, apply: Callable[[SceneWithNames, Fault], Harm] = suffer_one) -> list[Harm]:
+def suffer(scene: SceneWithNames, probes: Probes, seconds: float,
+           apply: Callable[[SceneWithNames, Fault], Harm] = suffer_one) -> list[Harm]:
     """Goes through all faults at least once, in another order each time."""
     chosen, harms = chosen_faults(scene.cluster), []
     end = time.monotonic() + seconds
     while True:
         for fault in scene.chance.sample(chosen, len(chosen)):
             harms.append(apply(scene, fault))
+            probes.wait_for_progress(harms[-1].healed)
             time.sleep(float(os.environ.get("PAUSE", "0")))
             if len(harms) >= len(chosen) and time.monotonic() > end:
                 return harms
@@ -114,7 +116,7 @@ class Schedule:
     def run(self, seconds: float) -> list[str]:
         """Returns the complaints."""
         probes = Probes(self.scene.cluster)
-        harms = suffer(self.scene, seconds)
+        harms = suffer(self.scene, probes, seconds)
         return availability_complaints(self.scene.cluster, probes, harms) + self.scene.load.finish()
 
 

@@ -148,7 +148,7 @@ class TieredSchedule(schedule.Schedule):
         self.reader.start()
         with self.part("the schedule"):
             probes = Probes(self.cluster)
-            harms = schedule.suffer(self.scene, seconds, self.suffer_one)
+            harms = schedule.suffer(self.scene, probes, seconds, self.suffer_one)
             complaints = schedule.availability_complaints(self.cluster, probes, harms)
             self.findings += [f"availability: {one}" for one in complaints if os.environ.get("AVAILABILITY") != "0"]
         self.reader.stopping.set()
