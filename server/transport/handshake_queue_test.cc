@@ -97,9 +97,11 @@ TEST_F(HandshakeQueueTest, FinishesHandshakesBeforeItBeginsMore) {
 }
 
 TEST_F(HandshakeQueueTest, RunsOneStepPerLoopTurn) {
-  exchange(5);
-  std::ranges::for_each(clients, &Client::receive);
-  EXPECT_EQ(begun() + succeeded(), 5);
+  for (int turn = 1; turn <= kClients; ++turn) {
+    exchange(1);
+    std::ranges::for_each(clients, &Client::receive);
+    ASSERT_EQ(begun() + succeeded(), turn);
+  }
 }
 
 TEST_F(HandshakeQueueTest, ServesBothTheOldestAndTheNewest) {
