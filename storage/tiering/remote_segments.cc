@@ -46,18 +46,18 @@ bool RemoteSegments::apply(const RemoteSegment& record) {
   return true;
 }
 
-std::vector<RemoteSegment> RemoteSegments::to_records() const {
+void RemoteSegments::for_each_record(const std::function<void(const RemoteSegment&)>& take) const {
   using enum RemoteState;
-  std::vector<RemoteSegment> records;
   const auto add_history = [&](const RemoteSegment& segment) {
-    for (const RemoteState state : {copy_started, copy_finished, delete_started, delete_finished})
-      if (state <= segment.state && (state != copy_finished || !is_unfinished(segment.id)))
-        records.emplace_back(segment).state = state;
+    RemoteSegment record = segment;
+    for (const RemoteState state : {copy_started, copy_finished, delete_started, delete_finished}) {
+      record.state = state;
+      if (state <= segment.state && (state != copy_finished || !is_unfinished(segment.id))) take(record);
+    }
   };
   if (const Offset last = deleted_end_ + -1; last.value >= 0)
     add_history({.start_offset = last, .last_offset = last, .epochs = {{Epoch{0}, last}}, .state = delete_finished});
   for (const RemoteSegment& segment : all()) add_history(segment);
-  return records;
 }
 
 const RemoteSegment* RemoteSegments::find(const Uuid& id) const {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <ranges>
 #include <set>
@@ -29,8 +30,8 @@ class RemoteSegments {
 
   // Returns the highest end of a finished segment whose deletion is recorded.
   Offset deleted_end() const { return deleted_end_; }
-  // Returns records that lead to this state.
-  std::vector<RemoteSegment> to_records() const;
+  // Passes records that lead to this state to `take`.
+  void for_each_record(const std::function<void(const RemoteSegment&)>& take) const;
 
   // Returns whether the upload of a segment never finished.  Its objects may still appear in the store.
   bool is_unfinished(const Uuid& id) const { return unfinished_.contains(id); }

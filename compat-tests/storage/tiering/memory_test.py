@@ -8,7 +8,7 @@ import re
 import threading
 import time
 import unittest
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from harness import tiering
 from harness.broker_process import Broker
@@ -38,11 +38,16 @@ def append_mebibytes(topic: Topic, count: int) -> None:
 
 class MemoryCase(TieredCase):
     @contextlib.contextmanager
-    def growth_below(self, limit_mib: int, broker: Broker) -> Iterator[None]:
-        """Compares the peak of the resident memory at the end of the block with its size at the beginning."""
-        before = status_mib(broker, "VmRSS")
-        yield
-        growth = status_mib(broker, "VmHWM") - before
+    def growth_below(self, limit_mib: int, broker: Broker) -> Iterator[Callable[[], None]]:
+        """Compares the peak of the resident memory with its size at the beginning.  Yields a way to stop the broker and keep its peak."""
+        before, peaks = status_mib(broker, "VmRSS"), []
+
+        def stop() -> None:
+            peaks.append(status_mib(broker, "VmHWM"))
+            broker.stop()
+
+        yield stop
+        growth = max([*peaks, status_mib(broker, "VmHWM")]) - before
         print(f"{self.id()}: the peak is {growth:.0f} MiB above {before:.0f} MiB; the limit is {limit_mib}", flush=True)
         self.assertLess(growth, limit_mib)
 
@@ -98,15 +103,20 @@ class Short(MemoryCase):
         thousand = record_batch([b".."] * 1000, now_ms)  # It fills a segment.
         while topic.offset(LATEST) < SEGMENTS:
             topic.produce(thousand)
-        with self.growth_below(SEGMENTS // 1024, broker):
+        checkpoint = broker.data / "muir-remote-segments-0"
+        with self.growth_below(SEGMENTS // 1024, broker) as stop:
             for first in range(0, SEGMENTS, 2000):
                 uploads = (metadata_records.finished_upload(topic, offset, now_ms) for offset in range(first, first + 2000))
                 metadata.produce(record_batch([value for upload in uploads for value in upload], now_ms))
             topic.fill(1)
-            broker.stop()
+            stop()
             for file in broker.data.glob("events-0/0*"):  # The broker would keep these, because the store lacks them.
                 if int(file.stem) < SEGMENTS:
                     file.unlink()
+            checkpoint.unlink(missing_ok=True)
+            broker.start()
+            eventually("a checkpoint of all segments is written", checkpoint.exists)
+            stop()
             broker.start()
             topic.configure({"remote.log.copy.disable": "false", "local.retention.bytes": "1"})
             end = topic.fill_store(2)

@@ -186,26 +186,29 @@ Task<void> RemoteMetadata::store_checkpoint(Table& table) {
   table.records_until_checkpoint = INT64_MAX;
   const auto turn = co_await table.reads.turn();
   const PartitionId place = table.replay.partition().index;
-  StateEntries stored;
+  std::int64_t records = 0;
   if (loaded_table(place) != nullptr) {
     std::erase_if(table.entries, [this](const auto& one) {
       return one.second.segments.empty() && context_.image().topics.find(one.first.topic_id) == nullptr;
     });
-    stored.emplace_back("topic.id", topic()->id.to_string());
-    stored.emplace_back("end", std::to_string(table.replay.end().value));
-    stored.emplace_back("last", table.last_value);
+    StateEntryWriter stored({{"topic.id", topic()->id.to_string()},
+                             {"end", std::to_string(table.replay.end().value)},
+                             {"last", table.last_value}});
     // Only the holder of the turn changes the table.
     const auto write = [&] {
-      for (const auto& [key, entry] : table.entries)
-        for (const storage::RemoteSegment& record : entry.segments.to_records())
-          stored.emplace_back(
-              "", as_text(storage::encode_remote_record({{entry.topic, key.topic_id, key.partition}, record})));
+      for (const auto& [key, entry] : table.entries) {
+        const storage::RemotePartition partition{entry.topic, key.topic_id, key.partition};
+        entry.segments.for_each_record([&](const storage::RemoteSegment& record) {
+          stored.add("", as_text(storage::encode_remote_record({partition, record})));
+          ++records;
+        });
+      }
       std::ignore = files_->remove(checkpoint_name(place) + ".part");
-      std::ignore = stored.store(*files_, checkpoint_name(place));  // Without it the next start reads more.
+      std::ignore = std::move(stored).store(*files_, checkpoint_name(place));  // Without it the next start reads more.
     };
     co_await pool_.run_paid(write);
   }
-  table.records_until_checkpoint = kCheckpointRecordsMin + std::ssize(stored);
+  table.records_until_checkpoint = kCheckpointRecordsMin + records;
 }
 
 Task<std::optional<std::vector<storage::RemoteRecord>>> RemoteMetadata::some_newest_segments() {

@@ -22,6 +22,16 @@ std::array<std::byte, SHA256_DIGEST_LENGTH> digest_of_key(ByteView bytes) {
   return digest;
 }
 
+void append_state_text(OwnedBytes& bytes, std::string_view text) {
+  const ByteView more = muir::as_bytes(text);
+  bytes.insert(bytes.end(), more.begin(), more.end());
+}
+
+void append_state_number(OwnedBytes& bytes, std::size_t number) {
+  bytes.resize(bytes.size() + 4);
+  store_big_endian(&bytes[bytes.size() - 4], static_cast<std::uint32_t>(number));
+}
+
 }  // namespace
 
 std::optional<StateEntries> StateEntries::parse(ByteView bytes) {
@@ -40,23 +50,7 @@ std::optional<StateEntries> StateEntries::parse(ByteView bytes) {
   return entries;
 }
 
-OwnedBytes StateEntries::encode() const {
-  OwnedBytes bytes;
-  const auto add = [&bytes](ByteView more) { bytes.insert(bytes.end(), more.begin(), more.end()); };
-  const auto add_number = [&bytes](std::size_t number) {
-    bytes.resize(bytes.size() + 4);
-    store_big_endian(&bytes[bytes.size() - 4], static_cast<std::uint32_t>(number));
-  };
-  add(muir::as_bytes(kStateMagic));
-  for (const auto& [key, value] : *this) {
-    for (const std::string* const part : {&key, &value}) {
-      add_number(part->size());
-      add(muir::as_bytes(*part));
-    }
-  }
-  add_number(wire::crc32c(ByteView(bytes).subspan(kStateMagic.size())));
-  return bytes;
-}
+OwnedBytes StateEntries::encode() const { return StateEntryWriter(*this).finish(); }
 
 std::string StateEntries::text(std::string_view key) const {
   const auto found = std::ranges::find(*this, key, &value_type::first);
@@ -84,13 +78,35 @@ storage::StoreResult<StateEntries> StateEntries::load(storage::ObjectStore& obje
 
 storage::StoreResult<> StateEntries::store(storage::ObjectStore& objects, const std::string& name,
                                            const storage::ChunkKey* key) const {
-  OwnedBytes bytes = encode();
+  return StateEntryWriter(*this).store(objects, name, key);
+}
+
+StateEntryWriter::StateEntryWriter(const StateEntries& first) {
+  append_state_text(bytes_, kStateMagic);
+  for (const auto& [key, value] : first) add(key, value);
+}
+
+void StateEntryWriter::add(std::string_view key, std::string_view value) {
+  for (const std::string_view part : {key, value}) {
+    append_state_number(bytes_, part.size());
+    append_state_text(bytes_, part);
+  }
+}
+
+OwnedBytes StateEntryWriter::finish() && {
+  append_state_number(bytes_, wire::crc32c(ByteView(bytes_).subspan(kStateMagic.size())));
+  return std::move(bytes_);
+}
+
+storage::StoreResult<> StateEntryWriter::store(storage::ObjectStore& objects, const std::string& name,
+                                               const storage::ChunkKey* key) && {
+  OwnedBytes bytes = std::move(*this).finish();
   if (key != nullptr) {
     bytes.insert(bytes.begin(), storage::ChunkKey::kIvBytes, std::byte{0});
     bytes.resize(bytes.size() + storage::ChunkKey::kTagBytes);
     key->encrypt(bytes);
   }
-  if (bytes.size() > kBytesMax)
+  if (bytes.size() > StateEntries::kBytesMax)
     return storage::StoreError{storage::StoreError::Kind::rejected, name + " would be larger than 1 GiB"};
   ByteView rest = bytes;
   if (const auto size = objects.put(name, [&rest] { return std::exchange(rest, {}); }); !size) return size.error();

@@ -31,6 +31,22 @@ struct StateEntries : std::vector<std::pair<std::string, std::string>> {
                                const storage::ChunkKey* key = nullptr) const;
 };
 
+// Writes the format of StateEntries entry by entry, for state that is too large to be copied.
+class StateEntryWriter {
+ public:
+  explicit StateEntryWriter(const StateEntries& first);
+
+  void add(std::string_view key, std::string_view value);
+
+  OwnedBytes finish() &&;
+  // Like StateEntries::store().
+  storage::StoreResult<> store(storage::ObjectStore& objects, const std::string& name,
+                               const storage::ChunkKey* key = nullptr) &&;
+
+ private:
+  OwnedBytes bytes_;
+};
+
 // The key of muir.tiered.secrets.key.file.
 struct SecretsKey {
   static storage::StoreResult<SecretsKey> read(const std::string& path);  // Blocks.
