@@ -291,7 +291,14 @@ class Removal(unittest.TestCase):
         for token, period_ms in zip(tokens, (-1, 3_600_000), strict=False):
             self.assertEqual(raw_tokens.expire(dave[1], token.hmac, period_ms)[0], 0)
         site.apis["second"].must("DELETE", "users/carol")
+
+        def knows_carol() -> bool:
+            """Asks on her own connection, because the brokers and their shards learn of a deletion one after the other."""
+            response = try_call(carol[1], "DescribeUserScramCredentials", 0, users=[{"name": "carol"}])
+            return response is not None and response["results"][0]["error_code"] != "RESOURCE_NOT_FOUND"
+
         with contextlib.suppress(OSError):
+            eventually("her broker has learned of the deletion", lambda: not knows_carol())
             self.assertIsNone(try_call(carol[1], "AlterUserScramCredentials", 0, upsertions=[scram_user("carol", "back-again")]))
         self.await_end(carol[1], of_tenant, by_token[0][1], by_token[1][1])
         self.assert_served(carol[0], *dave, by_token[0][0], by_token[1][0], *by_token[2])
