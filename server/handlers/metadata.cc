@@ -1,3 +1,4 @@
+#include <memory_resource>
 #include <set>
 
 #include "server/broker/cluster/auto_topic_creation.h"
@@ -50,7 +51,9 @@ Task<RequestedTopics> find_requested_topics(RequestContext& ctx, const wire::Met
     }
     co_return requested;
   }
-  std::set<StoredTopicView> seen;
+  // The set ends with its arena.  Its destructor would visit each name without a pause.
+  std::pmr::monotonic_buffer_resource arena;
+  auto& seen = *std::pmr::polymorphic_allocator<>(&arena).new_object<std::pmr::set<StoredTopicView>>();
   for (const auto& topic : *request.topics) requested.by_id |= !topic.topic_id.is_zero();
   for (const auto& topic : *request.topics) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();

@@ -83,8 +83,9 @@ bool has_error_code(const StructTable& table) {
 std::size_t text_bytes(const StructTable& table, const void* object) {
   std::size_t bytes = 0;
   for (const FieldTable& field : table.fields) {
-    if (!can_have_text(field)) continue;
+    if (!is_text(field) && field.structure == nullptr) continue;
     const Values values = values_of(field, object);
+    if (values.count == 0 || !can_have_text(field)) continue;
     for (std::size_t i = 0; i < values.count; ++i)
       bytes += is_text(field) ? size_of_text(field, values.at(i)) : text_bytes(*field.structure, values.at(i));
   }
