@@ -359,6 +359,9 @@ muir_compiled_alone(server/admin/http/http_parsing.cc server/cli/command_line/co
 muir_compiled_alone(server/coordinator/group/topics_hash.cc server/net/idle_connection_test.cc
                     wire/base/frame_pool_test.cc wire/record/xxhash32.cc)
 muir_compiled_alone(wire/base/frame_pool.cc)  # The simulation has its own allocator.
+# After the headers of fmt, gcc 12 takes a debug build for an optimized one, and cannot compile some intrinsics.
+muir_compiled_alone(wire/record/crc32c_avx512.cc)
+set_source_files_properties(wire/record/crc32c_avx512.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
 
 add_executable(muir server/cli/main.cc)
 target_link_libraries(muir PRIVATE server_cli)
