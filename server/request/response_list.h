@@ -9,6 +9,7 @@
 
 #include "server/request/response_memory.h"
 #include "wire/base/task.h"
+#include "wire/codec/error_code.h"
 
 namespace muir::server {
 

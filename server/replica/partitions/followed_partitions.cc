@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "server/metadata/replicas.h"
 #include "server/runtime/log.h"
 #include "server/runtime/troubles.h"
 

@@ -7,6 +7,7 @@
 #include "server/replica/partitions/partition.h"
 #include "server/replica/partitions/remote_logs.h"
 #include "server/replica/partitions/storage_wait.h"
+#include "server/runtime/log.h"
 #include "server/runtime/metrics/shard_metrics.h"
 #include "storage/log/log.h"
 #include "wire/record/batch.h"
