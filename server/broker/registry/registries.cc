@@ -7,6 +7,7 @@
 #include "server/metadata/metadata_cache.h"
 #include "server/metadata/metadata_lease.h"
 #include "server/metadata/protections.h"
+#include "server/runtime/log.h"
 #include "wire/codec/json_members.h"
 
 namespace muir::server {

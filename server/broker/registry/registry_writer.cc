@@ -11,6 +11,7 @@
 #include "server/metadata/metadata_cache.h"
 #include "server/metadata/metadata_lease.h"
 #include "server/metadata/protections.h"
+#include "server/runtime/log.h"
 #include "server/tenancy/quota/client_quota_manager.h"
 #include "server/tenancy/quota/tenant_budget.h"
 #include "server/tenancy/tenant/tenant.h"

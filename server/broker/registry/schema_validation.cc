@@ -5,6 +5,7 @@
 #include "server/metadata/internal_topics.h"
 #include "server/metadata/protections.h"
 #include "server/request/large_request.h"
+#include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/metrics/shard_metrics.h"
 #include "server/tenancy/tenant/tenant.h"

@@ -6,6 +6,7 @@
 #include "server/proxy/access/retired_transactions.h"
 #include "server/proxy/access/special_checks.h"
 #include "server/proxy/access/upstream_lookup.h"
+#include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/add_partitions_to_txn_request.h"
 #include "wire/schema/add_partitions_to_txn_response.h"
 #include "wire/schema/describe_transactions_request.h"

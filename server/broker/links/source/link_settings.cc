@@ -11,6 +11,7 @@
 #include "server/config/endpoint.h"
 #include "server/config/key_values.h"
 #include "server/config/settings_file.h"
+#include "server/metadata/links/link_record.h"
 #include "server/tenancy/tenant/tenant_settings.h"
 #include "server/transport/tokens/token_keys.h"
 #include "wire/base/closest_name.h"
