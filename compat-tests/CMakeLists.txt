@@ -134,7 +134,8 @@ foreach(fault kill-9=kill_test power-cut=power_cut_test injected-errors=injected
   set_tests_properties(compat/${name} PROPERTIES RUN_SERIAL ON SKIP_RETURN_CODE 77)
 endforeach()
 muir_compat_test(pipelined-appends 120 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/faults/node/pipelined_appends_test.py)
-set_tests_properties(compat/pipelined-appends PROPERTIES SKIP_RETURN_CODE 77)
+muir_compat_test(slow-creation 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/faults/node/slow_creation_test.py)
+set_tests_properties(compat/pipelined-appends compat/slow-creation PROPERTIES SKIP_RETURN_CODE 77)
 # A cluster under load meets every fault, and so does one of both kinds of nodes.  A fixed seed chooses the same each time.
 set(FAULTS_TEST ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/faults/cluster/faults_test.py $<TARGET_FILE:compat_load>)
 muir_compat_test(cluster 900 ${CMAKE_COMMAND} -E env SEED=4 ${FAULTS_TEST} 0)

@@ -23,7 +23,16 @@ namespace {
 // client that creates a topic and uses it at once could get an error for an unknown topic.  After the limit the
 // response is sent anyway, because it is correct.
 constexpr std::chrono::milliseconds kPublishPatience{500};
+constexpr std::chrono::milliseconds kPartitionsPatienceMax{5000};
 constexpr std::chrono::milliseconds kPublishPollInterval{1};
+
+// Partitions are created and deleted on a disk that may be busy, so such a request waits for a third of its time-out.
+// That of another broker does not, because its client does not depend on this node, and more requests wait behind it.
+std::chrono::milliseconds patience_for(const Session& session, bool changes_partitions,
+                                       std::chrono::milliseconds timeout) {
+  if (!changes_partitions || session.is_controller_listener) return kPublishPatience;
+  return std::clamp(timeout / 3, kPublishPatience, kPartitionsPatienceMax);
+}
 
 bool changes_access(wire::ApiKey api) {
   return api == wire::ApiKey::CREATE_ACLS || api == wire::ApiKey::DELETE_ACLS ||
@@ -69,16 +78,16 @@ Task<Result<ControllerReply>> decide(RequestContext& ctx, ControllerMessages mes
 
 // The listener shard must not wait for the first shard, which may wait for a disk.  It gets each image last, so it
 // watches its own.
-Task<void> until_published(RequestContext& ctx, Offset end) {
+Task<void> until_published(RequestContext& ctx, Offset end, std::chrono::milliseconds patience) {
   Services& services = ctx.services();
   if (!is_listener_shard(*Shard::current())) {
-    const auto wait = [&services, end] {
-      return services.get<NodeServices>().publisher.until_published(end, kPublishPatience);
+    const auto wait = [&services, end, patience] {
+      return services.get<NodeServices>().publisher.until_published(end, patience);
     };
     co_return co_await call(*services.shards.front(), wait);
   }
   if (ctx.api_key == wire::ApiKey::BROKER_HEARTBEAT || ctx.api_key == wire::ApiKey::ALTER_PARTITION) co_return;
-  const Instant deadline = services.clock.now() + kPublishPatience;
+  const Instant deadline = services.clock.now() + patience;
   while (services.metadata.image()->last_offset + 1 < end && services.clock.now() < deadline)
     co_await sleep_until(services.clock.now() + kPublishPollInterval);
 }
@@ -120,7 +129,8 @@ bool RequestPermissions::may_alter_configs(ConfigResourceType type, std::string_
 }
 
 Task<Result<void>> forward(RequestContext& ctx, ControllerMessages messages,
-                           const std::set<std::string, std::less<>>* unknown_hosts, RequestMutations* mutations) {
+                           const std::set<std::string, std::less<>>* unknown_hosts, RequestMutations* mutations,
+                           std::chrono::milliseconds timeout) {
   if (is_abandoned(ctx)) co_return std::make_error_code(std::errc::operation_canceled);  // The client sends it again.
   const RequestPermissions permissions(ctx);
   ControllerRequest surroundings;
@@ -140,7 +150,8 @@ Task<Result<void>> forward(RequestContext& ctx, ControllerMessages messages,
   if (needs_other_controller && ctx.session().is_forwarded)
     static_cast<EnvelopedSession&>(ctx.session()).must_be_sent_again = true;
   if (!reply) co_return reply.error();
-  if (reply->end) co_await until_published(ctx, *reply->end);
+  if (reply->end)
+    co_await until_published(ctx, *reply->end, patience_for(ctx.session(), mutations != nullptr, timeout));
   ctx.keep_alive(std::move(reply->memory));
   co_return ok();
 }

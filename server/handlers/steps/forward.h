@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <set>
 #include <string>
 #include <utility>
@@ -44,9 +45,10 @@ class RequestPermissions final : public Permissions {
 
 // Forwards a request to the active controller, and returns when the decision is committed and, if the controller is in
 // this process, known here.  Fails if there is no active controller.  `mutations`, if given, are charged for what is
-// created and deleted.
+// created and deleted.  `timeout` is that of the request, or 0.
 Task<Result<void>> forward(RequestContext& ctx, ControllerMessages messages,
-                           const std::set<std::string, std::less<>>* unknown_hosts, RequestMutations* mutations);
+                           const std::set<std::string, std::less<>>* unknown_hosts, RequestMutations* mutations,
+                           std::chrono::milliseconds timeout);
 
 // The same, and returns the response.
 template <class Request>
@@ -54,7 +56,10 @@ Task<Result<ControllerResponse<Request>>> forward(RequestContext& ctx, const Req
                                                   const std::set<std::string, std::less<>>* unknown_hosts = nullptr,
                                                   RequestMutations* mutations = nullptr) {
   ControllerResponse<Request> response;
-  const auto forwarded = co_await forward(ctx, ControllerMessages(request, response), unknown_hosts, mutations);
+  std::chrono::milliseconds timeout{0};
+  if constexpr (requires { request.timeout_ms; }) timeout = std::chrono::milliseconds{request.timeout_ms};
+  const auto forwarded =
+      co_await forward(ctx, ControllerMessages(request, response), unknown_hosts, mutations, timeout);
   if (!forwarded) co_return forwarded.error();
   co_return std::move(response);
 }
