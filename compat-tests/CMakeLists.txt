@@ -198,6 +198,7 @@ muir_compat_test(client-certificates 180 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_S
 muir_compat_test(key-stores 180 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/key_stores_test.py)
 muir_compat_test(old-clients 180 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/old_clients_test.py)
 muir_compat_test(tls-reload 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/reload_test.py)
+muir_compat_test(handshake-order 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/security/handshake_order_test.py)
 muir_compat_test(produce-consume 120 ${BROKER} run --set group.initial.rebalance.delay.ms=0
                  -- ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/operations/cli/produce_consume_test.py)
 muir_compat_test(cli-daily 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/operations/cli/daily_test.py)
