@@ -51,9 +51,10 @@ Task<RequestedTopics> find_requested_topics(RequestContext& ctx, const wire::Met
     }
     co_return requested;
   }
-  // The set ends with its arena.  Its destructor would visit each name without a pause.
+  // The sets end with their arena.  Their destructors would visit each element without a pause.
   std::pmr::monotonic_buffer_resource arena;
   auto& seen = *std::pmr::polymorphic_allocator<>(&arena).new_object<std::pmr::set<StoredTopicView>>();
+  auto& seen_ids = *std::pmr::polymorphic_allocator<>(&arena).new_object<std::pmr::set<Uuid>>();
   for (const auto& topic : *request.topics) requested.by_id |= !topic.topic_id.is_zero();
   for (const auto& topic : *request.topics) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
@@ -62,7 +63,7 @@ Task<RequestedTopics> find_requested_topics(RequestContext& ctx, const wire::Met
       if (topic.topic_id.is_zero()) continue;
       const TopicImage* found = ctx.find_topic(topic.topic_id);
       if (found == nullptr) {
-        requested.unknown_ids.push_back(topic.topic_id);
+        if (seen_ids.insert(topic.topic_id).second) requested.unknown_ids.push_back(topic.topic_id);
         continue;
       }
       name = found->name;
