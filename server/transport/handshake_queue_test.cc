@@ -135,6 +135,16 @@ TEST_F(HandshakeQueueTest, ClientsThatSendSingleBytesLoseTheirPriority) {
   EXPECT_EQ(clients.front().has_succeeded, true);
 }
 
+TEST_F(HandshakeQueueTest, AClientThatHasLeftGetsNoSignature) {
+  exchange(1);
+  const Client& left = clients[kClients / 2];
+  ASSERT_EQ(::shutdown(left.socket, SHUT_WR), 0);
+  exchange(4 * kClients);
+  EXPECT_EQ(left.has_succeeded, false);
+  EXPECT_FALSE(left.has_response);
+  EXPECT_EQ(succeeded(), kClients - 1);
+}
+
 TEST_F(HandshakeQueueTest, AClosedConnectionLeavesTheQueue) {
   exchange(1);
   Client& closed = clients[kClients / 2];

@@ -83,6 +83,7 @@ class TlsTransport final : public Transport {
   Result<auth::TlsFilter::Progress> continue_handshake(ByteView in);
   Task<Result<>> await_more();
   Task<void> await_turn();
+  bool is_abandoned_hello(ByteView received);
   Task<void> turn_away();
   static bool is_refusal(const Error& error) {
     return error == auth::TlsErrc::handshake_failed || error == auth::TlsErrc::unknown_principal;
@@ -156,6 +157,13 @@ Task<void> TlsTransport::await_turn() {
   place_ = nullptr;
 }
 
+// A client that has given up in the queue needs no signature.  Other protocols reach the filter, which names the
+// mistake.
+bool TlsTransport::is_abandoned_hello(ByteView received) {
+  constexpr std::byte kHandshakeRecord{22};
+  return queue_ != nullptr && !has_begun_ && received.front() == kHandshakeRecord && socket_->is_closed_by_peer();
+}
+
 Result<auth::TlsFilter::Progress> TlsTransport::continue_handshake(ByteView in) {
   if (handshake_time_) *handshake_time_ -= CpuAccount::thread_time();
   const auto progress = filter_.handshake(in, unsent_);
@@ -187,6 +195,7 @@ Task<Result<>> TlsTransport::shake_hands() {
     const auto received = receive(kHandshakeReadBytes);
     if (!received && received.error() == NetErrc::would_block) continue;
     if (!received) co_return received.error();
+    if (is_abandoned_hello(*received)) co_return NetErrc::closed_by_peer;
     const auto done = continue_handshake(*received);
     if (!done) co_return done.error();
     if (filter_.is_paused()) co_return ok();
