@@ -16,6 +16,7 @@ from harness.record_batch import record_batch
 from harness.schema_client import call_once
 
 TOPIC = "orders"
+TOPICS = [{"name": TOPIC, "num_partitions": 1, "replication_factor": 1}]
 
 
 class SlowCreation(unittest.TestCase):
@@ -36,6 +37,13 @@ class SlowCreation(unittest.TestCase):
             self.assertEqual((create_topic(self.connection, TOPIC), self.error_of_produce(0)), (0, 0))
         self.assertIn("DELAYED", injection.report.read_text())
 
+    def test_a_topic_that_another_client_creates_accepts_records(self) -> None:
+        other = self.enterContext(RawConnection(self.broker.address, timeout=60))
+        with self.slow_creation(0, "1500ms"):
+            call_once(other, "CreateTopics", 7, topics=TOPICS, timeout_ms=0)
+            response = call_once(self.connection, "CreateTopics", 7, topics=TOPICS, timeout_ms=30_000)
+            self.assertEqual((response.topics[0].error_code, self.error_of_produce(0)), ("TOPIC_ALREADY_EXISTS", 0))
+
     def test_a_new_partition_accepts_records(self) -> None:
         self.assertEqual(create_topic(self.connection, TOPIC), 0)
         with self.slow_creation(1, "700ms") as injection:
@@ -44,9 +52,8 @@ class SlowCreation(unittest.TestCase):
         self.assertIn("DELAYED", injection.report.read_text())
 
     def test_the_wait_ends_whatever_the_time_out(self) -> None:
-        topics = [{"name": TOPIC, "num_partitions": 1, "replication_factor": 1}]
         with self.slow_creation(0, "600s"):
-            response = call_once(self.connection, "CreateTopics", 7, topics=topics, timeout_ms=2**31 - 1)
+            response = call_once(self.connection, "CreateTopics", 7, topics=TOPICS, timeout_ms=2**31 - 1)
             self.assertEqual(response.topics[0].error_code, "NONE")
             self.assertFalse((self.broker.data / f"{TOPIC}-0").exists())
 

@@ -14,7 +14,7 @@ namespace muir::server {
 // The result of a request to the controller, without its response.
 struct ControllerReply {
   std::shared_ptr<const void> memory;  // The response's strings are views of it.
-  std::optional<Offset> end;           // The end of the decision's records in the metadata log; absent if not known.
+  std::optional<Offset> end;           // That of Committed; absent if the controller is in another process.
 };
 
 // A request that the controller decides about and the place for its response, without their types: for the controller

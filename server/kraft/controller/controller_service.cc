@@ -38,6 +38,12 @@ std::vector<PartitionKey> partitions_without_leader(const wire::ElectLeadersRequ
   return keys;
 }
 
+bool changes_partitions(const DecisionToMake& decision) {
+  return decision.request_if<wire::CreateTopicsRequest>() != nullptr ||
+         decision.request_if<wire::CreatePartitionsRequest>() != nullptr ||
+         decision.request_if<wire::DeleteTopicsRequest>() != nullptr;
+}
+
 std::vector<ByteView> views_of(const std::vector<OwnedBytes>& frames) { return {frames.begin(), frames.end()}; }
 
 void log_refusal(const wire::BrokerRegistrationRequest& request, std::string_view reason, Instant now) {
@@ -130,12 +136,15 @@ Task<Result<Committed>> ControllerService::decide_at_home(DecisionToMake to_make
     note_unclean_elections(leaderless, controller_.image(), reported_logs_);
   }
   // A decision without records is a read, but it may have read uncommitted state.
+  const Offset read_end = applied_end_;
   const Instant decided_at = shard_.clock().now();
   record(Measure::controller_processing, decided_at - surroundings.now);
   auto commit = heartbeat == nullptr ? commit_up_to(applied_end_) : commit_for(*heartbeat, result.end.has_value());
   const auto committed = co_await std::move(commit);
   if (!committed) co_return committed.error();
   if (result.end) record(Measure::metadata_commit, shard_.clock().now() - decided_at);
+  // A client also uses a topic at once if another client has just created it.
+  if (changes_partitions(to_make)) result.end = read_end;
   co_return std::move(result);
 }
 

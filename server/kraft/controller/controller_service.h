@@ -59,7 +59,7 @@ class DecisionToMake {
 // The result of a decision, without its response, after its records are committed.
 struct Committed {
   KeptTexts texts;            // The response's strings may be views of them.
-  std::optional<Offset> end;  // The end offset of the records in the metadata log, exclusive; absent if there are none.
+  std::optional<Offset> end;  // The end of the metadata records that a broker applies before it responds, if any.
 };
 
 // Runs the controller: appends the decisions of the Controller to the log of the MetadataQuorum.
