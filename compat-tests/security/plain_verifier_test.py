@@ -10,6 +10,7 @@ import unittest
 from harness.broker_process import Broker
 from harness.cursor import Cursor
 from harness.kafka_messages import alter_broker_config, create_topic
+from harness.live_files import file_contents
 from harness.polling import SECONDS_MAX, eventually
 from harness.raw_connection import RawConnection
 from harness.schema_client import request_frame
@@ -152,7 +153,7 @@ class PlainVerifier(unittest.TestCase):
         with self.new_broker("stopping") as broker:
             blocked = self.begin_login(broker)
             threads = pathlib.Path(f"/proc/{broker.process.pid}/task")
-            eventually("the verifier has a thread", lambda: "verifier\n" in [name.read_text() for name in threads.glob("*/comm")])
+            eventually("the verifier has a thread", lambda: b"verifier\n" in file_contents(threads, "*/comm"))
         self.assertIsNone(blocked.receive())
 
     def test_users_of_sasldb_log_in_within_their_realm(self) -> None:

@@ -17,6 +17,7 @@ from harness.cluster.cluster_state import active_controller, partitions_of
 from harness.cluster.machines import Machine
 from harness.disk.loop_disk import LoopDisk, is_possible
 from harness.kafka_messages import create_topic, produce, produce_request
+from harness.live_files import file_contents
 from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
@@ -54,7 +55,7 @@ def slow_syncs(node: Node, seconds: int) -> Iterator[pathlib.Path]:
     try:
         threads = pathlib.Path(f"/proc/{node.process.pid}/task")
         eventually("strace has attached",
-                   lambda: all("TracerPid:\t0" not in one.read_text() for one in threads.glob("*/status")))
+                   lambda: all(b"TracerPid:\t0" not in one for one in file_contents(threads, "*/status")))
         yield report
     finally:
         strace.terminate()

@@ -21,6 +21,7 @@ from harness.cluster.cluster_state import active_controller
 from harness.free_ports import free_ports
 from harness.freezing import freeze
 from harness.injection import Injection
+from harness.live_files import file_sizes
 from harness.polling import eventually
 from harness.schema_client import Client
 from harness.schema_messages import Fields
@@ -47,7 +48,7 @@ def key_of(node: Node) -> dict[str, Any]:
 
 
 def stored_bytes(node: Node, pattern: str) -> int:
-    return max((path.stat().st_size for path in node.metadata.glob(f"__cluster_metadata-0/{pattern}")), default=0)
+    return max(file_sizes(node.metadata, f"__cluster_metadata-0/{pattern}"), default=0)
 
 
 class QuorumCase(unittest.TestCase):

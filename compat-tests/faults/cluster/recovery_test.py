@@ -22,6 +22,7 @@ from harness.cluster.kafka_tools import KafkaTools
 from harness.cluster.kept_records import KeptRecords, muir
 from harness.cluster.replicas import differences
 from harness.kafka_messages import create_topic
+from harness.live_files import file_contents
 from harness.polling import eventually
 from harness.raw_connection import RawConnection
 
@@ -231,7 +232,7 @@ class BrokerThatWasAhead(RecoveryCase):
         left.stop()
         self.create("later")
         eventually("the broker has a snapshot with the topic",
-                   lambda: any(b"later" in path.read_bytes() for path in broker.metadata.glob("*/*.checkpoint")))
+                   lambda: any(b"later" in one for one in file_contents(broker.metadata, "*/*.checkpoint")))
         for node in self.cluster.all_nodes:
             node.kill()
         self.assertGreater(self.log_end(broker), self.log_end(left))

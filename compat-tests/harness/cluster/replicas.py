@@ -2,9 +2,11 @@
 
 import pathlib
 
+from harness.live_files import file_contents
+
 
 def log_of(directory: pathlib.Path) -> bytes:
-    return b"".join(segment.read_bytes() for segment in sorted(directory.glob("*.log")))
+    return b"".join(file_contents(directory, "*.log"))
 
 
 def differences(data_directories: list[pathlib.Path], topic: str, partitions: int) -> list[str]:

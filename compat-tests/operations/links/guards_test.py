@@ -8,6 +8,7 @@ from typing import Any
 
 from harness.broker_process import muir_program
 from harness.links import Linked
+from harness.live_files import file_contents
 from harness.polling import eventually
 from harness.record_batch import record_batch
 from harness.schema_client import Client, errors_in
@@ -103,7 +104,7 @@ class Guards(unittest.TestCase):
         linked.create()
         linked.wait_until_copied()
         self.assertGreater(client.must("InitProducerId", 1, transactional_id=None).producer_id, 1 << 32)
-        eventually("a snapshot has it", lambda: any(b"@copy:" in one.read_bytes() for one in node.metadata.glob("*/*.checkpoint")), 120)
+        eventually("a snapshot has it", lambda: any(b"@copy:" in one for one in file_contents(node.metadata, "*/*.checkpoint")), 120)
         node.stop()
         checked = subprocess.run([muir_program(), "migrate", "check", node.file], capture_output=True, text=True, check=False)
         self.assertIn("metadata.version", checked.stdout)

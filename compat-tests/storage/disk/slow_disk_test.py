@@ -15,6 +15,7 @@ import unittest
 from harness import kafka_messages as kafka
 from harness.broker_process import Broker, default_kind, die_with_parent
 from harness.cursor import Cursor
+from harness.live_files import file_contents
 from harness.polling import eventually
 from harness.raw_connection import RawConnection, api_versions_request
 from harness.record_batch import record_batch
@@ -39,7 +40,7 @@ class Delay:
 
     def __enter__(self):
         threads = pathlib.Path(f"/proc/{self.pid}/task")
-        eventually("strace has attached", lambda: not any("TracerPid:\t0" in thread.read_text() for thread in threads.glob("*/status")),
+        eventually("strace has attached", lambda: not any(b"TracerPid:\t0" in one for one in file_contents(threads, "*/status")),
                    PATIENCE_SECONDS, pause=0.01, process=self.process)
         return self
 

@@ -13,6 +13,7 @@ from harness.cluster.cluster import Cluster
 from harness.disk.marked_records import muir
 from harness.free_ports import free_ports
 from harness.kafka_messages import produce
+from harness.live_files import file_contents, file_sizes
 from harness.meter import cpu_seconds
 from harness.polling import eventually
 from harness.record_batch import record_batch
@@ -47,7 +48,7 @@ class Owners(RestoreCase):
 
     def wait_for_state(self, clusters: int = 1) -> None:
         eventually("the state is uploaded",
-                   lambda: sum(b" events" in one.read_bytes() for one in self.root.glob("muir-clusters/*/cluster")) == clusters)
+                   lambda: sum(b" events" in one for one in file_contents(self.root, "muir-clusters/*/cluster")) == clusters)
 
     def test_only_the_cluster_that_has_taken_the_objects_over_changes_them(self) -> None:
         old = self.start_broker()
@@ -281,7 +282,7 @@ class Starts(RestoreCase):
         self.topic().fill_store(2)
         after = sorted(self.cost_of_start(node) for _ in range(3))[1]
         print(f"CPU time of a start after {self.EXPIRED:,} expired segments: {after[0] * 1000:.0f} ms, against {before[0] * 1000:.0f} ms")
-        self.assertLess(after[1] - before[1], sum(one.stat().st_size for one in node.data.glob(f"{METADATA_TOPIC}-0/*.log")) / 2)
+        self.assertLess(after[1] - before[1], sum(file_sizes(node.data, f"{METADATA_TOPIC}-0/*.log")) / 2)
         node.stop()
         (node.data / "muir-remote-segments-0").write_bytes(b"damaged")
         node.start()

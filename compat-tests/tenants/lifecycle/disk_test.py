@@ -7,6 +7,7 @@ import unittest
 from typing import Any
 
 from harness.crc32c import crc32c
+from harness.live_files import file_sizes
 from harness.polling import eventually
 from harness.record_batch import record_batch
 from harness.schema_client import Client
@@ -40,8 +41,7 @@ class Logs(WithBroker):
         return int(self.host.describe("acme")[f"usage.{figure}"])
 
     def bytes_in_blocks(self) -> int:
-        sizes = (file.stat().st_size for file in self.host.broker.data.glob("acme__*/*"))
-        return sum(-(-size // BLOCK_BYTES) * BLOCK_BYTES for size in sizes)
+        return sum(-(-size // BLOCK_BYTES) * BLOCK_BYTES for size in file_sizes(self.host.broker.data, "acme__*/*"))
 
     def restart_with_reports(self) -> None:
         self.host.broker.stop()

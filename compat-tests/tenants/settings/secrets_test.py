@@ -10,6 +10,7 @@ import tempfile
 import unittest
 
 from harness.cluster.cluster import Cluster
+from harness.live_files import file_contents
 from harness.polling import eventually
 from harness.proxy_process import Proxy
 from harness.security.certificate_maker import CertificateMaker
@@ -61,7 +62,7 @@ class Disks(unittest.TestCase):
         return salt
 
     def secret_of(self, tenant: str) -> bytes:
-        log = b"".join(file.read_bytes() for file in sorted(self.cluster.nodes[0].data.glob("__muir_tenants-0/*.log")))
+        log = b"".join(file_contents(self.cluster.nodes[0].data, "__muir_tenants-0/*.log"))
         secret = log.split(f"{tenant}/setting/secret".encode())[1][1:44]
         self.assertEqual(len(base64.b64decode(secret + b"=")), 32)
         return secret

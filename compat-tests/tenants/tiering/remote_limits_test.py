@@ -11,6 +11,7 @@ import unittest
 from typing import Any
 
 from harness.broker_process import Broker
+from harness.live_files import file_sizes
 from harness.object_stores import S3Mock
 from harness.polling import eventually
 from harness.record_batch import record_batch
@@ -119,7 +120,7 @@ class RemoteLimits(unittest.TestCase):
         self.store.failing = {"PUT", "POST"}
         end = orders.fill(13)
         self.wait_for_remote_segments(12)
-        waiting = sum(file.stat().st_size for file in self.host.broker.data.glob("acme__*/*.log"))
+        waiting = sum(file_sizes(self.host.broker.data, "acme__*/*.log"))
         self.assertEqual(waiting, 13 * SEGMENT_BYTES)
         self.assertLess(int(self.host.describe("acme")["usage.stored.bytes"]), 3 * SEGMENT_BYTES)
         self.store.failing = set()
