@@ -60,6 +60,7 @@ struct LogConfig {
   // While this is set, removed segments move to the kept log of that id, unless the former limits would have
   // removed them too.
   Uuid kept_id;
+  Uuid former_kept_id;  // Its kept log is completed before that of `kept_id` begins.
   std::int64_t former_retention_ms = -1;
   std::int64_t former_retention_bytes = -1;
   // A topic that has returned with another id or name keeps these for encryption and for tiered objects.

@@ -120,9 +120,10 @@ class LogManager {
 
   // Makes a kept log of each loaded one for which `kept_as` returns a topic.  Blocks, and follows load().
   void keep_loaded(const std::function<std::string(const Uuid& topic_id, const std::string& topic)>& kept_as);
-  // Opens the kept log of `topic` as that of `id`.  Returns nothing if no directory that is online has it.
-  Task<Result<std::optional<OpenedLog>>> restore(Pool& pool, TopicIdPartition id, std::string topic,
-                                                 storage::LogConfig config);
+  // Opens the kept log of `topic` as that of `id`, preferably in `directory`.  Returns nothing if no directory that is
+  // online has it.
+  Task<Result<std::optional<OpenedLog>>> restore(Pool& pool, TopicIdPartition id, std::string topic, Uuid directory,
+                                                 storage::LogConfig config, bool is_replicated);
 
   // Where this partition shall be created, should it come here: a move that was asked for too early (KIP-113).
   void prefer(const TopicIdPartition& id, std::string dir);
