@@ -5,6 +5,7 @@
 #include <limits>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "wire/base/uuid.h"
 #include "wire/record/compression_type.h"
@@ -60,7 +61,7 @@ struct LogConfig {
   // While this is set, removed segments move to the kept log of that id, unless the former limits would have
   // removed them too.
   Uuid kept_id;
-  Uuid former_kept_id;  // Its kept log is completed before that of `kept_id` begins.
+  std::vector<Uuid> former_kept_ids;  // Their kept logs are completed and closed before that of `kept_id` begins.
   std::int64_t former_retention_ms = -1;
   std::int64_t former_retention_bytes = -1;
   // A topic that has returned with another id or name keeps these for encryption and for tiered objects.

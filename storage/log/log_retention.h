@@ -35,10 +35,10 @@ class LogRetention {
   // Raises the log start offset to the first local segment, when tiering is turned off.
   void drop_remote_part();
 
-  // Adds all records below the log start to the kept log of LogConfig::kept_id, or to that of its predecessor.
-  Task<Result<void>> complete_kept_log();
-  // Moves a synced segment into the kept log of `id`, which has lacked the offsets from `begin` to `end`.
-  Task<Result<void>> fill_kept_log(Uuid id, std::string file, Offset begin, Offset end);
+  // Adds all records below the log start to the newest kept log.  After `closes` that takes no more records.
+  Task<Result<void>> complete_kept_log(bool closes);
+  // Calls add_fetched_segment() while this log does not change the kept one.
+  Task<Result<void>> fill_kept_log(std::string directory, Offset begin, Offset end);
 
   // --- for a log whose size counts against a limit
 
