@@ -162,7 +162,7 @@ muir_library(server/net DEPENDS wire/base wire/codec wire/schema storage/disk au
 muir_library(server/broker/cluster DEPENDS server/metadata/links
              wire/base wire/codec wire/schema server/runtime/metrics server/runtime
              server/config server/metadata server/errors server/kraft/quorum server/kraft/channel
-             server/replica/partitions server/request)
+             server/replica/partitions server/request server/transport)
 muir_library(server/broker/client DEPENDS wire/base wire/schema wire/record storage/log storage/replication
              server/runtime server/metadata server/transport server/errors server/replica/partitions)
 muir_library(server/broker/share DEPENDS wire/base wire/codec wire/schema wire/record storage/disk storage/log
