@@ -229,10 +229,11 @@ Task<Response> handle(RequestContext& ctx, const wire::MetadataRequest& request)
 
   if (!to_create.empty() && !is_abandoned(ctx)) {
     AutoTopicCreation& creation = ctx.services().get<BrokerServices>().topic_creation;
-    for (const StoredTopic& topic : to_create) audit_topic_on_demand(ctx, topic.name, false);
+    const AutoTopicCreation::Report audit = audit_topics_later(ctx, to_create);
     constexpr std::int16_t kAlwaysStrict = 0;
     const RequestMutations mutations(ctx, kAlwaysStrict);
-    co_await call(*ctx.services().shards.front(), [&] { return creation.begin(std::move(to_create), mutations); });
+    co_await call(*ctx.services().shards.front(),
+                  [&] { return creation.begin(std::move(to_create), mutations, audit); });
   }
   co_return response;
 }

@@ -1,5 +1,7 @@
 #include "server/request/request_audit.h"
 
+#include <map>
+#include <memory>
 #include <optional>
 
 #include <fmt/format.h>
@@ -46,6 +48,20 @@ AuditChange::Class class_of(const RequestedChange& change) {
   const bool is_of_settings =
       change.api == wire::ApiKey::ALTER_CONFIGS || change.api == wire::ApiKey::INCREMENTAL_ALTER_CONFIGS;
   return change.type == "Group" && !is_of_settings ? limited : made;
+}
+
+// Clients repeat their request until the topic exists.
+AuditChange creation_on_demand(const Tenant* owner, std::string_view stored, std::optional<wire::ErrorCode> outcome) {
+  const bool is_created = outcome == wire::ErrorCode::NONE;
+  const std::string_view failure = outcome ? wire::name(*outcome) : "UNKNOWN";
+  return {.request = wire::name(wire::ApiKey::CREATE_TOPICS),
+          .type = "Topic",
+          .name = owner == nullptr ? stored : owner->to_client(stored),
+          .details = "on demand",
+          .outcome = is_created ? "SUCCESS" : failure,
+          .owner = owner,
+          .line_class = is_created ? AuditChange::Class::made : AuditChange::Class::limited,
+          .is_routine = !is_created};
 }
 
 void log_change(AuditLog& audit, const AuditActor& actor, const TenantSet* tenants, const RequestedChange& requested) {
@@ -99,18 +115,25 @@ PendingResponse audit_changes(RequestContext& ctx, ByteView body, PendingRespons
   co_return response;
 }
 
-void audit_topic_on_demand(RequestContext& ctx, std::string_view stored, bool is_created) {
+void audit_topic_on_demand(RequestContext& ctx, std::string_view stored) {
   const TenantSet* const tenants = tenants_of_staff(ctx);
   const Tenant* const owner = tenants == nullptr ? ctx.session().tenant : tenants->owner_of(stored).get();
-  ctx.services().audit.changed(actor_of(ctx),
-                               {.request = wire::name(wire::ApiKey::CREATE_TOPICS),
-                                .type = "Topic",
-                                .name = owner == nullptr ? stored : owner->to_client(stored),
-                                .details = "on demand",
-                                .outcome = is_created ? "SUCCESS" : "UNKNOWN",
-                                .owner = owner,
-                                .line_class = is_created ? AuditChange::Class::made : AuditChange::Class::limited,
-                                .is_routine = !is_created});
+  ctx.services().audit.changed(actor_of(ctx), creation_on_demand(owner, stored, wire::ErrorCode::NONE));
+}
+
+std::function<void(std::string_view, std::optional<wire::ErrorCode>)> audit_topics_later(
+    RequestContext& ctx, std::span<const StoredTopic> topics) {
+  std::map<std::string, std::shared_ptr<const Tenant>, std::less<>> owners;
+  if (const TenantSet* const tenants = tenants_of_staff(ctx))
+    for (const StoredTopic& topic : topics) owners.emplace(topic.name, tenants->owner_of(topic.name));
+  const Session& session = ctx.session();
+  return [&audit = ctx.services().audit, owners = std::move(owners), principal = session.principal,
+          host = session.client_host, listener = session.listener_name,
+          client_id = std::string(ctx.client_id)](std::string_view stored, std::optional<wire::ErrorCode> outcome) {
+    const auto found = owners.find(stored);
+    const Tenant* const owner = found == owners.end() ? nullptr : found->second.get();
+    audit.changed({principal, host, listener, client_id}, creation_on_demand(owner, stored, outcome));
+  };
 }
 
 bool is_staff(RequestContext& ctx) {

@@ -1,7 +1,11 @@
 #pragma once
 
+#include <functional>
+#include <optional>
+#include <span>
 #include <string_view>
 
+#include "server/metadata/topic_name.h"
 #include "server/request/api_table.h"
 
 // Tells the audit log what the clients of a broker or a proxy change, and what the operator's clients read (ADR 136).
@@ -14,8 +18,13 @@ bool has_changes_to_audit(RequestContext& ctx);
 // Waits for `finish`, and logs each change in the request `body` with its outcome in the response.
 PendingResponse audit_changes(RequestContext& ctx, ByteView body, PendingResponse finish);
 
-// Logs a topic that is created because a request names it.  `is_created` is false if nobody waits for the outcome.
-void audit_topic_on_demand(RequestContext& ctx, std::string_view stored, bool is_created);
+// Logs a topic that was created because a request names it.
+void audit_topic_on_demand(RequestContext& ctx, std::string_view stored);
+
+// Returns a function that logs the outcome for each of these topics, or nullopt if that is unknown.  It may be called
+// on any shard, also after the request has ended.  The client is not one of a tenant.
+std::function<void(std::string_view stored, std::optional<wire::ErrorCode>)> audit_topics_later(
+    RequestContext& ctx, std::span<const StoredTopic> topics);
 
 // Logs a change of the client's schema registry.
 void audit_schema_change(RequestContext& ctx, std::string_view method, std::string_view target, int status);

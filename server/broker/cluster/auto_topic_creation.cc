@@ -59,13 +59,16 @@ void describe_share_state_topic(const BrokerConfig& config, ConfigValues& values
 
 }  // namespace
 
-Task<void> AutoTopicCreation::begin(std::vector<StoredTopic> topics, std::optional<RequestMutations> mutations) {
+Task<void> AutoTopicCreation::begin(std::vector<StoredTopic> topics, std::optional<RequestMutations> mutations,
+                                    Report report) {
   std::erase_if(topics, [&](const StoredTopic& topic) { return !being_created_.insert(topic.name).second; });
-  if (!topics.empty()) creating_tasks_.spawn("create topics", create(std::move(topics), std::move(mutations)));
+  if (!topics.empty())
+    creating_tasks_.spawn("create topics", create(std::move(topics), std::move(mutations), std::move(report)));
   co_return;
 }
 
-Task<void> AutoTopicCreation::create(std::vector<StoredTopic> topics, std::optional<RequestMutations> mutations) {
+Task<void> AutoTopicCreation::create(std::vector<StoredTopic> topics, std::optional<RequestMutations> mutations,
+                                     Report report) {
   const BrokerConfig& config = config_;
   ConfigValues values;
   wire::CreateTopicsRequest request;
@@ -97,9 +100,12 @@ Task<void> AutoTopicCreation::create(std::vector<StoredTopic> topics, std::optio
   for (const StoredTopic& name : topics) being_created_.erase(name.name);
   if (!reply) {
     log_warn("Auto topic creation failed", field("error", reply.error().message()));
+    for (const StoredTopic& name : topics)
+      if (report) report(name.name, std::nullopt);
     co_return;
   }
   for (const auto& topic : response.topics) {
+    if (report && topic.error_code != wire::ErrorCode::TOPIC_ALREADY_EXISTS) report(topic.name, topic.error_code);
     if (topic.error_code == wire::ErrorCode::NONE) {
       log_info("Created topic on demand", field("topic", topic.name));
     } else if (topic.error_code == wire::ErrorCode::THROTTLING_QUOTA_EXCEEDED) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <set>
 #include <vector>
@@ -18,18 +19,22 @@ namespace muir::server {
 // Owner: the first shard.
 class AutoTopicCreation {
  public:
+  // Gets the outcome for a topic, or nullopt if the controller has not responded.
+  using Report = std::function<void(std::string_view topic, std::optional<wire::ErrorCode>)>;
+
   // `config` and `controller` outlive this object.
   AutoTopicCreation(const BrokerConfig& config, ControllerChannel& controller)
       : config_(config), controller_(controller) {}
 
   // Begins to create those of `topics` that are not being created already.  Their names have been validated.
   // `mutations` is the quota of the client that requests them, or nullopt if the broker itself needs them.
-  Task<void> begin(std::vector<StoredTopic> topics, std::optional<RequestMutations> mutations);
+  // `report` may be empty.  It is not called for a topic that exists already.
+  Task<void> begin(std::vector<StoredTopic> topics, std::optional<RequestMutations> mutations, Report report = {});
 
   Task<void> close() { return creating_tasks_.close(); }
 
  private:
-  Task<void> create(std::vector<StoredTopic> topics, std::optional<RequestMutations> mutations);
+  Task<void> create(std::vector<StoredTopic> topics, std::optional<RequestMutations> mutations, Report report);
 
   const BrokerConfig& config_;
   ControllerChannel& controller_;
