@@ -229,7 +229,7 @@ Result<void> ControllerService::append(std::vector<OwnedBytes> records, bool is_
   const auto views = views_of(frames);
   apply(views, range->base_offset);
   applied_end_ = range->end_offset;
-  if (election_log_.note(before, controller_.image(), views, reason, shard_.clock().now()))
+  if (election_log_.note(before, controller_.image(), views, reason, shard_.clock().now(), reported_logs_))
     is_unclean_election_due_ = true;
   return ok();
 }

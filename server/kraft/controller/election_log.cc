@@ -1,5 +1,6 @@
 #include "server/kraft/controller/election_log.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -50,6 +51,17 @@ void note_brokers(const ClusterImage& before, const ClusterImage& after, std::st
     if (after.broker(id) == nullptr) log_info("Unregistered a broker", field("broker", id.value));
 }
 
+// Returns whether each replica has reported its log, and the last leader still has its disk.  No log is better then.
+bool has_compared_all_logs(const MetadataImage& image, const PartitionKey& key, const ReportedLogs& logs) {
+  const PartitionRegistration& partition = *image.topics.find(key.topic_id, key.partition);
+  const auto has_reported = [&](NodeId replica) {
+    const auto* const report = logs.find(image, {replica, key.topic_id, key.partition});
+    return report != nullptr && report->log.end_offset != kNoOffset;
+  };
+  return !partition.has_leader() && !(partition.isr.empty() && partition.last_known_elr.empty()) &&
+         std::ranges::all_of(partition.replicas, has_reported);
+}
+
 }  // namespace
 
 bool ElectionLog::Lines::admits(Instant now) {
@@ -59,7 +71,7 @@ bool ElectionLog::Lines::admits(Instant now) {
 }
 
 bool ElectionLog::note(const MetadataImage& before, const MetadataImage& after, std::span<const ByteView> frames,
-                       std::string_view reason, Instant now) {
+                       std::string_view reason, Instant now, const ReportedLogs& logs) {
   bool has_changed_brokers = false;
   bool has_leaderless = false;
   for (const ByteView frame : frames) {
@@ -78,14 +90,14 @@ bool ElectionLog::note(const MetadataImage& before, const MetadataImage& after, 
       for (const NodeId broker : moved_from_missing_directory(before.cluster, *then, partition))
         note_replaced(*topic, index, broker, now);
     if (record->leader != kNoLeaderChange && partition.leader != then->leader)
-      note_leader(*topic, index, *then, reason, now);
+      note_leader(*topic, index, *then, has_compared_all_logs(before, {topic->id, index}, logs), reason, now);
   }
   if (has_changed_brokers) note_brokers(before.cluster, after.cluster, reason);
   return has_leaderless || has_changed_brokers;
 }
 
 void ElectionLog::note_leader(const TopicImage& topic, PartitionId index, const PartitionRegistration& before,
-                              std::string_view reason, Instant now) {
+                              bool is_best_log, std::string_view reason, Instant now) {
   const PartitionRegistration& after = *topic.partition(index);
   const bool has_copies = after.replicas.size() > 1;
   if (!after.has_leader()) {
@@ -96,7 +108,7 @@ void ElectionLog::note_leader(const TopicImage& topic, PartitionId index, const 
   }
   // The only replica has no better one beside it, also after a crash.  A new replica can join the ISR and lead in
   // one change.
-  const bool is_clean = contains(before.isr, after.leader) || contains(before.elr, after.leader) ||
+  const bool is_clean = is_best_log || contains(before.isr, after.leader) || contains(before.elr, after.leader) ||
                         (contains(before.adding_replicas, after.leader) &&
                          after.leader_recovery_state == LeaderRecoveryState::RECOVERED) ||
                         (!has_copies && contains(before.last_known_elr, after.leader));
@@ -104,6 +116,7 @@ void ElectionLog::note_leader(const TopicImage& topic, PartitionId index, const 
   const LogLevel usual = is_clean ? LogLevel::kInfo : LogLevel::kWarn;
   const LogLevel level = has_line ? usual : LogLevel::kDebug;
   const LogEvent event(is_clean ? "Elected a leader" : "Elected an unclean leader, which may lack committed records");
+  if (is_best_log && !contains(before.elr, after.leader)) reason = "the best log of all replicas";
   if (!log_enabled(level, event)) return;  // To format the fields costs more than the election.
   log_line(level, event,
            {partition_field(topic, index), field("leader", after.leader.value),

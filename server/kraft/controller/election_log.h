@@ -4,6 +4,7 @@
 #include <span>
 #include <string_view>
 
+#include "server/kraft/controller/reported_logs.h"
 #include "server/metadata/metadata_image.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "wire/base/bytes.h"
@@ -16,9 +17,9 @@ namespace muir::server {
 class ElectionLog {
  public:
   // Logs `frames`, which have changed `before` to `after`.  Returns whether they have left a partition without a leader
-  // or given it a candidate, so that an unclean election may be due.
+  // or given it a candidate, so that an unclean election may be due.  `logs` has what the election has compared.
   bool note(const MetadataImage& before, const MetadataImage& after, std::span<const ByteView> frames,
-            std::string_view reason, Instant now);
+            std::string_view reason, Instant now, const ReportedLogs& logs = {});
 
   // Logs the numbers of events that had no line.  Called regularly.
   void flush(Instant now);
@@ -31,7 +32,7 @@ class ElectionLog {
     bool admits(Instant now);
   };
 
-  void note_leader(const TopicImage& topic, PartitionId index, const PartitionRegistration& before,
+  void note_leader(const TopicImage& topic, PartitionId index, const PartitionRegistration& before, bool is_best_log,
                    std::string_view reason, Instant now);
   void note_replaced(const TopicImage& topic, PartitionId index, NodeId broker, Instant now);
 
