@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <span>
 
+#include "storage/log/segment_recovery.h"
+#include "storage/log/unprotected_fields.h"
 #include "wire/record/crc32c.h"
 
 namespace muir::storage {
@@ -47,6 +49,15 @@ struct EpochCheck {
   bool are_in_doubt = false;
 };
 
+// Returns false for a segment that begins with old messages, or whose first records were compacted before its copy.
+Result<bool> has_epochs_before(Segment& segment, Offset end) {
+  const auto file = segment.file().get();
+  if (!file) return file.error();
+  const auto first = read_header_at(*file, 0, segment.size_bytes()).run_inline();
+  if (!first) return first.error();
+  return *first && (*first)->base_offset < end && (*first)->leader_epoch != kNoEpoch;
+}
+
 }  // namespace
 
 // The start of the first epoch rises with the log start.
@@ -81,6 +92,24 @@ Result<bool> batches_contradict(const LeaderEpochs& epochs, const SegmentList& s
     if (!is_contradicted || *is_contradicted) return is_contradicted;
   }
   return false;
+}
+
+Result<void> prepend_epochs_of(const SegmentList& segments, LeaderEpochs& epochs) {
+  const Offset end = epochs.earliest()->start_offset;
+  LeaderEpochs all;
+  Offset last_batch;
+  for (const auto& segment : segments) {
+    if (segment->base_offset() >= end) break;
+    const auto has_epochs = has_epochs_before(*segment, end);
+    if (!has_epochs) return has_epochs.error();
+    if (!*has_epochs) continue;
+    const auto noted = note_epochs(*segment, all, last_batch).run_inline();
+    if (!noted) return noted.error();
+  }
+  all.truncate_from_end(end);
+  for (const auto& [epoch, start_offset] : epochs.entries()) all.assign(epoch, start_offset);
+  epochs = std::move(all);
+  return ok();
 }
 
 }  // namespace muir::storage

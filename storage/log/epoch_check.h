@@ -19,4 +19,7 @@ SegmentInventory::Entry checksum_of_epochs(const LeaderEpochs& epochs, Offset en
 Result<bool> batches_contradict(const LeaderEpochs& epochs, const SegmentList& segments, Offset from,
                                 bool are_in_doubt);
 
+// Adds the epochs of the batches that lie before the first of `epochs`, which has one.  Blocks.
+Result<void> prepend_epochs_of(const SegmentList& segments, LeaderEpochs& epochs);
+
 }  // namespace muir::storage

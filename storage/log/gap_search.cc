@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "storage/log/log_rebuild.h"
-#include "storage/log/unsynced_gap.h"
 
 namespace muir::storage {
 namespace {
@@ -77,7 +76,6 @@ Result<bool> GapSearch::keep_lost_start(Offset first_epoch_start) {
 }
 
 Result<void> GapSearch::find_gaps(Offset kept_end) {
-  if (log_.config.cleanup_compact) may_be_compacted_ = true;
   if (const auto checked = check_first_snapshot(); !checked) return checked;
   for (std::size_t i = 0; i + 1 < log_.segments.size(); ++i) {
     const auto added = add_gap_after(*log_.segments[i], log_.segments[i + 1]->base_offset());
@@ -104,11 +102,13 @@ Result<void> GapSearch::check_first_snapshot() {
   return removed ? rebuild.add_gap({start, start}).run_inline() : removed;
 }
 
-// Compaction leaves gaps too, so a compacted log needs a trace of the missing segment.
+// Where compaction may have left a gap, only a trace of the missing segment proves a loss.  A start does not read the
+// ends of all segments of a compacted log.
 Result<void> GapSearch::add_gap_after(Segment& segment, Offset next_base_offset) {
   if (next_base_offset <= params_.log_start_offset) return ok();
   const bool is_marked = has_offset_in(markers_, segment.base_offset() + 1, next_base_offset + 1);
-  if (may_be_compacted_ == true && !is_marked && !has_offset_in(missing_, segment.base_offset(), next_base_offset))
+  const bool needs_trace = !is_marked && next_base_offset <= log_.mark.skips_end();
+  if (needs_trace && log_.config.cleanup_compact && !has_offset_in(missing_, segment.base_offset(), next_base_offset))
     return ok();
   auto end = segment.read_next_offset().run_inline();
   segment.release_files();
@@ -120,24 +120,19 @@ Result<void> GapSearch::add_gap_after(Segment& segment, Offset next_base_offset)
   }
   if (!end || next_base_offset < *end) {
     to_rebuild_.insert(segment.base_offset());
-    suspected_ends_.insert(next_base_offset);
     // The rebuild finds where the gap begins.
     return LogRebuild(log_, params_.recovery_point).add_gap({next_base_offset, next_base_offset}).run_inline();
   }
   if (*end == next_base_offset && !is_marked) return ok();
-  if (!may_be_compacted_) may_be_compacted_ = may_have_been_cleaned(log_.disk, log_.directory, false);
-  if (*may_be_compacted_ && !is_marked && !has_offset_in(missing_, *end, next_base_offset)) return ok();
+  if (needs_trace && !has_offset_in(missing_, *end, next_base_offset)) return ok();
   return LogRebuild(log_, params_.recovery_point).add_gap({*end, next_base_offset}).run_inline();
 }
 
-// The last batch of an undamaged segment is not in doubt, because another replica may have compacted the log.
+// A gap can also come from a wrong base offset of the batch before it.
 Result<void> GapSearch::rebuild_segments(Offset kept_end) {
   LogRebuild rebuild(log_, kept_end);
-  if (!suspected_ends_.empty() && !log_.config.cleanup_compact &&
-      !may_have_been_cleaned(log_.disk, log_.directory, false))
-    rebuild.suspected_ends = suspected_ends_;
   for (const LogGap& gap : log_.gaps)
-    if (rebuild.suspected_ends.contains(gap.end) && log_.segments.first()->base_offset() < gap.end)
+    if (std::max(log_.mark.skips_end(), log_.segments.first()->base_offset()) < gap.end)
       to_rebuild_.insert(log_.segments[log_.segments.floor(gap.end + -1)]->base_offset());
   if (first_recovered_ && log_.segments.floor(*first_recovered_) != SegmentList::kNone) {
     const auto has_snapshot = rebuild.has_snapshot_before(log_.segments.floor(*first_recovered_)).run_inline();

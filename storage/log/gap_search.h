@@ -9,8 +9,9 @@
 
 namespace muir::storage {
 
-// Finds the offsets at the start of a log and between its segments whose records may be lost.  The other replicas show
-// later whether there were any (LogGaps). Blocking.  Owner: the LogLoader.
+// Finds the offsets at the start of a log and between its segments whose records are lost.  A gap counts only if the
+// LogMark excludes compaction there, or a file shows that it had a segment.  The other replicas fill it (LogGaps).
+// Blocking.  Owner: the LogLoader.
 class GapSearch {
  public:
   GapSearch(LogState& log, const LogOpenParams& params, const LeaderEpochs& epochs)
@@ -21,10 +22,7 @@ class GapSearch {
   // Notes the segments of the inventory that are not among `names`.
   void note_inventory(const std::vector<std::string>& names);
   // Notes that the segment before `next_base_offset` may have lost its end.
-  void suspect_end(Offset next_base_offset) {
-    markers_.insert(next_base_offset);
-    suspected_ends_.insert(next_base_offset);
-  }
+  void suspect_end(Offset next_base_offset) { markers_.insert(next_base_offset); }
   // These make find_gaps() rebuild a segment: in any case, or if no snapshot has the producers before it.
   void rebuild_later(Offset base_offset) { to_rebuild_.insert(base_offset); }
   void check_snapshot_later(Offset base_offset) { first_recovered_ = base_offset; }
@@ -49,13 +47,11 @@ class GapSearch {
   LogState& log_;
   const LogOpenParams& params_;
   const LeaderEpochs& epochs_;
-  std::set<Offset> missing_;         // Offsets that lie in a missing segment.
-  std::set<Offset> deleted_;         // The base offsets of the segments whose deletion a crash has interrupted.
-  std::set<Offset> markers_;         // The offsets in the names of the files with kGapSuffix.
-  std::set<Offset> suspected_ends_;  // Unlike a marker, each is evidence of damage.
+  std::set<Offset> missing_;  // Offsets that lie in a missing segment.
+  std::set<Offset> deleted_;  // The base offsets of the segments whose deletion a crash has interrupted.
+  std::set<Offset> markers_;  // The offsets in the names of the files with kGapSuffix.
   std::set<Offset> to_rebuild_;
   std::optional<Offset> first_recovered_;
-  std::optional<bool> may_be_compacted_;
 };
 
 }  // namespace muir::storage

@@ -50,7 +50,10 @@ struct LogRecovery {
   std::uint64_t bytes_cut = 0;     // Of the first segment that ended in something that was no batch.
   std::string cut_file;
   std::uint32_t cut_position = 0;
-  std::string mended;                        // Lists the other repairs.  Empty if there were none.
+  bool is_unfinished_write = false;  // Nothing else was cut: no whole batch, and none that is known as committed.
+  std::string kept_in;               // The directory with what was removed from a log that has no other replica.
+  bool has_failed_to_keep = false;   // The disk had no room for that.
+  std::string mended;                // Lists the other repairs.  Empty if there were none.
   std::vector<std::string> shortened_files;  // Closed segments that have lost their end.
   std::string damaged_file;                  // The segment in which recovery has left damaged batches.
   bool has_lost_start = false;               // The first segment is an empty one in place of those that are missing.

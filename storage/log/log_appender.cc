@@ -9,7 +9,6 @@
 
 #include <boost/container/small_vector.hpp>
 
-#include "storage/disk/descriptor_reserve.h"
 #include "storage/disk/memory_file.h"
 #include "storage/log/aborted_txn.h"
 #include "storage/log/disk_blocks.h"
@@ -18,7 +17,6 @@
 #include "storage/log/log_encryption.h"
 #include "storage/log/old_message_header.h"
 #include "storage/log/record_validator.h"
-#include "storage/log/segment_recovery.h"
 #include "wire/record/legacy_batch.h"
 
 namespace muir::storage {
@@ -93,33 +91,41 @@ Task<bool> undo_failed_copy(LogState& log) {
   co_return undone.has_value();
 }
 
-// Returns whether recovery would take the gap before the last of these batches for a flipped bit.
-bool ends_in_doubtful_batch(const AppendBatches& batches, Offset log_end_offset) {
-  const auto& headers = batches.headers;
-  const Offset previous_end = headers.size() > 1 ? headers[headers.size() - 2].last_offset() + 1 : log_end_offset;
-  return !headers.empty() && differ_in_one_bit(headers.back().base_offset, previous_end);
+bool skips_offsets(const AppendBatches& batches, Offset end) {
+  for (const BatchHeader& header : batches.headers)
+    if (std::exchange(end, header.last_offset() + 1) != header.base_offset) return true;
+  return false;
 }
 
-// Stores the log end offset as the name of a producer snapshot, which replaces the others within the active segment.
-// Without it, a crash only makes the replica fetch its last batch again.
-Task<Result<void>> confirm_end(LogState& log) {
-  auto done = co_await log.snapshots.take(log.producers);
-  if (done) done = co_await log.snapshots.remove_between(log.segments.active()->base_offset(), log.log_end_offset + -1);
-  if (done || is_out_of_space(done.error()) || is_out_of_descriptors(done.error())) co_return ok();
-  co_return log.failed(done.error());
+// A replica that copies compacted records skips offsets in most appends, and needs a sync only for the first.
+Task<Result<void>> update_mark(LogState& log, bool skips) {
+  LogMark::Facts facts = log.mark.facts();
+  facts.skips_end = skips ? kSkipsAnywhere : log.log_end_offset;
+  Result<void> done = ok();
+  if (facts.skips_end < log.mark.skips_end() || !log.mark.exists()) {
+    done = co_await log.mark.store(facts);
+    log.names.note_change();
+  }
+  if (done && skips) done = co_await log.mark.allow_skips_before(kSkipsAnywhere);
+  co_return done ? done : log.failed(done.error());
 }
 
 // A closed segment below the checkpointed recovery point is not recovered, so its records, indexes and epochs must be
-// on stable storage by then.  In a compacted log, recovery could not tell the lost end of a closed segment from a gap
-// of the cleaner.
-Task<Result<void>> sync_before_roll(LogState& log, Segment& old) {
+// on stable storage by then.  Only the mark lets recovery tell the lost end of a closed segment from a gap of
+// compaction.
+Task<Result<void>> sync_before_roll(LogState& log, Segment& old, Offset next_base_offset) {
   const Offset checkpoint = log.flushed.checkpoint_max();
-  if (checkpoint <= old.base_offset() && !log.config.cleanup_compact) co_return ok();
+  const bool may_skip = log.config.cleanup_compact || (log.needs_mark() && next_base_offset <= log.mark.skips_end());
+  if (!may_skip && log.needs_mark()) {
+    const auto marked = co_await log.mark.sync();
+    if (!marked) co_return marked;
+  }
+  if (checkpoint <= old.base_offset() && !may_skip) co_return ok();
   const bool needs_epochs = checkpoint >= log.log_end_offset && checkpoint > log.flushed.recovery_point();
   auto synced = co_await old.sync(true);
   if (synced && needs_epochs) synced = co_await log.write_epochs();
   if (synced && needs_epochs) synced = co_await log.epochs.sync();
-  if (synced && (needs_epochs || log.config.cleanup_compact)) synced = co_await log.disk.sync_directory(log.directory);
+  if (synced && (needs_epochs || may_skip)) synced = co_await log.disk.sync_directory(log.directory);
   co_return synced;
 }
 
@@ -287,11 +293,9 @@ Task<Result<AppendInfo>> LogAppender::append_given(ByteView records, Epoch leade
   if (!batches.headers.empty() && batches.headers.front().base_offset < state_.log_end_offset) {
     co_return Errc::unexpected_append_offset;
   }
-  const bool needs_confirmation = state_.fills_gaps && ends_in_doubtful_batch(batches, state_.log_end_offset);
   GatheredAppends gathered(1);
   taken = co_await gather(batches, gathered);
   if (taken) taken = co_await write(gathered);
-  if (taken && needs_confirmation) taken = co_await confirm_end(state_);
   if (!taken && origin == AppendOrigin::replication) {
     const bool is_undone = co_await undo_failed_copy(state_);
     if (!is_undone) co_return Errc::log_offline;
@@ -333,6 +337,13 @@ Task<Result<void>> LogAppender::gather(AppendBatches& batches, GatheredAppends& 
   if (state_.encryption) {
     const auto prepared = co_await state_.encryption->prepare_for_writing();
     if (!prepared) co_return state_.failed(prepared.error());
+  }
+  if (state_.needs_mark() || state_.mark.exists()) {
+    const bool skips = skips_offsets(batches, gathered.end_offset(state_.log_end_offset));
+    if (skips || state_.mark.skips_end() == kSkipsAnywhere) {
+      const auto marked = co_await update_mark(state_, skips);
+      if (!marked) co_return marked;
+    }
   }
   for (const BatchHeader& header : batches.headers) state_.epochs.assign(header.leader_epoch, header.base_offset);
   // A replica must take what its leader has, also after segment.bytes was lowered.  That gets a segment of its own.
@@ -482,7 +493,7 @@ Task<Result<Offset>> LogAppender::roll() {
 Task<Result<void>> LogAppender::prepare_roll(std::shared_ptr<Segment> old, std::shared_ptr<Segment> created) {
   const auto closed = co_await old->become_inactive();
   if (!closed) co_return state_.failed(closed.error());
-  const auto synced = co_await sync_before_roll(state_, *old);
+  const auto synced = co_await sync_before_roll(state_, *old, created->base_offset());
   if (!synced) {
     state_.offline = true;
     co_return Errc::log_offline;

@@ -5,6 +5,8 @@
 // Kafka trusts the file system to keep the order of renames.  Here the directory is synced between the steps.
 #include "storage/log/log_compactor.h"
 
+#include <algorithm>
+#include <limits>
 #include <string>
 #include <utility>
 
@@ -42,6 +44,37 @@ ActiveProducers LogCompactor::active_producers() const {
   return active;
 }
 
+Task<Result<std::int64_t>> LogCompactor::note_all_deletions() {
+  constexpr std::int64_t kNotesPerRetention = 16;
+  const std::int64_t interval_ms = state_.config.delete_retention_ms / kNotesPerRetention;
+  const auto change = co_await state_.changes.turn();
+  if (const auto may = state_.usable(); !may) co_return may.error();
+  LogMark::Facts facts = state_.mark.facts();
+  const std::int64_t now_ms = std::max<std::int64_t>(state_.clock.wall_ms(), 0);
+  if (std::abs(now_ms - facts.complete_at_ms) < interval_ms && facts.complete_end <= state_.log_end_offset &&
+      facts.complete_at_ms > 0)
+    co_return facts.complete_at_ms + interval_ms;
+  facts.complete_end = state_.high_watermark;
+  facts.complete_at_ms = now_ms;
+  const auto stored = co_await state_.mark.store(facts);
+  if (!stored) co_return state_.failed(stored.error());
+  co_return now_ms + interval_ms;
+}
+
+// If the end of the log is lost, its file may have changed since the last remaining record was written.
+std::int64_t LogCompactor::had_all_deletions_at_ms(bool has_lost_records) const {
+  const LogMark::Facts& facts = state_.mark.facts();
+  has_lost_records |= state_.log_end_offset < facts.complete_end;
+  if (facts.complete_at_ms > 0 && !has_lost_records) return facts.complete_at_ms;
+  std::int64_t written_ms = std::numeric_limits<std::int64_t>::max();
+  for (const auto& segment : state_.segments) {
+    if (segment->size_bytes() == 0) continue;
+    written_ms = segment->modified_ms();
+    if (has_lost_records) written_ms = std::min(written_ms, segment->largest_timestamp());
+  }
+  return written_ms;
+}
+
 bool LogCompactor::has_replaced(const SegmentSwap& swap) const {
   if (swap.directory != state_.directory || swap.truncations != state_.truncations) return false;
   std::size_t at = state_.segments.floor(swap.base_offset);
@@ -67,6 +100,9 @@ Task<Result<void>> LogCompactor::replace_segments(SegmentSwap swap) {
 }
 
 Task<Result<void>> LogCompactor::swap_in(SegmentSwap swap) {
+  const Offset end = state_.end_offset_of(state_.segments.floor(swap.replaced.back().base_offset));
+  const auto allowed = co_await state_.allow_skips_before(end);
+  if (!allowed) co_return allowed;
   const auto unlisted = co_await state_.write_inventory(swap.base_offset, swap.replaced.back().base_offset + 1);
   if (!unlisted) co_return unlisted;
   const auto committed = co_await rename_all(swap.base_offset, kCleanedSuffix, kSwapSuffix);

@@ -23,6 +23,13 @@ class LogCompactor {
   // truncation came first: then nothing was touched.  Any failure of the disk takes the log offline.
   Task<Result<void>> replace_segments(SegmentSwap swap);
 
+  // Stores that the committed records have all tombstones and markers that this replica needs.  It does so when a part
+  // of delete.retention.ms has passed, and returns the time at which it will do so again.  Fails as an append.
+  Task<Result<std::int64_t>> note_all_deletions();
+  // Returns the last time at which that is known to have been true.  `has_lost_records`: the log ended below its stored
+  // high watermark.
+  std::int64_t had_all_deletions_at_ms(bool has_lost_records) const;
+
  private:
   bool has_replaced(const SegmentSwap& swap) const;
   Task<Result<void>> swap_in(SegmentSwap swap);

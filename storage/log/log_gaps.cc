@@ -66,6 +66,16 @@ void add_epochs_of(ByteView batches, Offset next, LeaderEpochFile& file) {
   if (is_new) file.set_loaded(std::move(merged), true);
 }
 
+// Returns whether the batches have all offsets from `begin` up to `end`.
+bool cover(ByteView batches, Offset begin, Offset end) {
+  for (auto batch = wire::BatchView::parse(batches); batch; batch = wire::BatchView::parse(batches)) {
+    if (begin < batch->base_offset()) return false;
+    begin = batch->end_offset();
+    batches = batches.subspan(batch->size_bytes());
+  }
+  return begin == end;
+}
+
 // An empty segment at the start of the gap has only kept the place.  A start rebuilds a segment without an index.
 Task<Result<void>> insert_segment(LogState& log, LogGap gap, Offset base_offset, std::size_t size_bytes) {
   const std::size_t before = log.segments.floor(gap.begin);
@@ -115,6 +125,10 @@ Task<Result<void>> LogGaps::fill(LogGap gap, OwnedBytes batches, Offset next) {
   const auto flush = co_await state_.flushes.turn();
   if (const auto usable = state_.usable(); !usable) co_return usable;
   if (first() != gap) co_return Errc::segments_changed;
+  if (!cover(batches, std::max(gap.begin, state_.log_start_offset), next)) {
+    const auto allowed = co_await state_.allow_skips_before(next);
+    if (!allowed) co_return state_.failed(allowed.error());
+  }
   if (state_.encryption) {
     WriteKey key;
     auto encrypted = state_.encryption->cipher()->encrypt(batches, key);
@@ -158,6 +172,10 @@ Task<Result<void>> LogGaps::dismiss(LogGap gap) {
   const auto change = co_await state_.changes.turn();
   const auto flush = co_await state_.flushes.turn();
   if (const auto usable = state_.usable(); !usable || std::ranges::count(state_.gaps, gap) == 0) co_return usable;
+  if (std::max(gap.begin, state_.log_start_offset) < gap.end) {
+    const auto allowed = co_await state_.allow_skips_before(gap.end);
+    if (!allowed) co_return state_.failed(allowed.error());
+  }
   begin_repair(state_);
   const auto done = co_await rebuild_after_change(state_, std::nullopt, gap);
   co_return co_await end_repair(state_, done);

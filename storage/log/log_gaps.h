@@ -26,6 +26,8 @@ class LogGaps {
   void enable(bool has_other_replicas) { state_.fills_gaps = has_other_replicas; }
   // Returns all gaps, also those below the log start.  One can be empty: then its surroundings are in doubt.
   const std::vector<LogGap>& all() const { return state_.gaps; }
+  // Returns the offset up to which compaction may have left gaps.  A gap that ends above it proves a loss.
+  Offset skips_end() const { return state_.mark.skips_end(); }
   // Returns whether the sequences and transactions of producers are unknown because of a gap.
   bool hide_producers() const { return state_.has_gap_in_producers(); }
   bool lack_first_producers() const { return state_.lacks_first_producers(); }

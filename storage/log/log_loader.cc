@@ -16,21 +16,10 @@
 #include "storage/log/unprotected_fields.h"
 
 namespace muir::storage {
-namespace {
-
-// Returns false for a segment that begins with old messages, or whose first records were compacted before its copy.
-Result<bool> has_epochs_before(Segment& segment, Offset end) {
-  const auto file = segment.file().get();
-  if (!file) return file.error();
-  const auto first = read_header_at(*file, 0, segment.size_bytes()).run_inline();
-  if (!first) return first.error();
-  return *first && (*first)->base_offset < end && (*first)->leader_epoch != kNoEpoch;
-}
-
-}  // namespace
 
 Result<void> LogLoader::load() {
   log_.fills_gaps = params_.finds_gaps;
+  log_.has_other_copy = params_.has_other_copy || log_.name.state == PartitionDirectory::State::future;
   using Step = Result<void> (LogLoader::*)();
   for (const Step step :
        {&LogLoader::prepare_directory, &LogLoader::check_key_slot, &LogLoader::check_topic_id,
@@ -38,7 +27,8 @@ Result<void> LogLoader::load() {
         &LogLoader::load_segments, &LogLoader::check_clean_stop, &LogLoader::recover_unflushed_segments,
         &LogLoader::drop_unused_segment, &LogLoader::find_gaps, &LogLoader::rebuild_epochs,
         &LogLoader::restore_first_epochs, &LogLoader::make_end_consistent, &LogLoader::store_rebuilt_indexes,
-        &LogLoader::load_producers, &LogLoader::sync_removals, &LogLoader::load_encryption}) {
+        &LogLoader::load_producers, &LogLoader::list_segments, &LogLoader::sync_removals,
+        &LogLoader::load_encryption}) {
     const auto done = (this->*step)();
     if (!done) return done;
   }
@@ -91,6 +81,7 @@ Result<void> LogLoader::check_topic_id() {
 
 Result<void> LogLoader::finish_interrupted_work() {
   if (is_new_) return ok();
+  log_.mark.load(names_);
   if (params_.finds_gaps) gap_search_.note_files(names_);
   return TemporaryFiles(log_, names_).resolve();
 }
@@ -104,20 +95,21 @@ Result<void> LogLoader::load_epochs() {
     stored_epochs_ = epochs->entries();
     epochs_ = std::move(*epochs);
   }
-  if (params_.finds_gaps) check_log_start();
+  if (params_.keeps_synced_records) check_log_start();
   log_.log_start_offset = params_.log_start_offset;
   return ok();
 }
 
-// Each rise of the log start is written to the file of epochs at once.  A checkpoint that is too high would spread to
-// the other replicas, while the leader corrects one that is too low.
+// Each rise of the log start is written to the file of epochs at once.  A checkpoint that is too high would remove
+// records, also from the other replicas.  A leader corrects one that is too low.
 void LogLoader::check_log_start() {
   std::optional<Offset> confirmed;
   if (!stored_epochs_.empty()) confirmed = stored_epochs_.front().start_offset;
   const auto first = std::ranges::find_if(names_, [](const std::string& name) { return name.ends_with(kLogSuffix); });
-  if (epochs_are_damaged_ && first != names_.end()) confirmed = offset_of_file(*first);
+  const auto first_base_offset = first == names_.end() ? std::nullopt : offset_of_file(*first);
+  if (epochs_are_damaged_ && params_.finds_gaps) confirmed = first_base_offset;
   if (!confirmed || params_.log_start_offset <= *confirmed) return;
-  mended("log-start-offset-checkpoint");
+  if (first_base_offset < params_.log_start_offset) mended("log-start-offset-checkpoint");
   params_.log_start_offset = *confirmed;
 }
 
@@ -126,6 +118,10 @@ Result<void> LogLoader::load_inventory() {
   const auto text = read_text(log_.disk, log_.path(std::string(kSegmentInventoryFile))).run_inline();
   if (!text) return text.error();
   log_.inventory = SegmentInventory::parse(*text);
+  if (!log_.mark.exists() && log_.inventory.has_sizes()) {  // Another broker may have compacted the log since.
+    const auto written = log_.inventory.write(log_.disk, log_.directory, log_.inventory.without_sizes()).run_inline();
+    if (!written) return written;
+  }
   if (params_.finds_gaps) gap_search_.note_inventory(names_);
   const auto listed = log_.inventory.entries().find(kEpochsInInventory);
   if (listed == log_.inventory.entries().end() || epochs_are_damaged_) return ok();
@@ -141,8 +137,10 @@ Result<void> LogLoader::load_inventory() {
 
 Result<void> LogLoader::find_gaps() {
   if (!params_.finds_gaps || log_.segments.empty()) return ok();
+  // Apache Kafka's checkpoint has no line for a log that starts at its first segment.
+  const Offset without_epochs = log_.mark.exists() ? Offset{0} : log_.segments.first()->base_offset();
   const auto has_lost_start =
-      gap_search_.keep_lost_start(stored_epochs_.empty() ? Offset{0} : stored_epochs_.front().start_offset);
+      gap_search_.keep_lost_start(stored_epochs_.empty() ? without_epochs : stored_epochs_.front().start_offset);
   if (!has_lost_start) return has_lost_start.error();
   recovery_.has_lost_start = *has_lost_start;
   return gap_search_.find_gaps(kept_end());
@@ -181,20 +179,7 @@ Result<void> LogLoader::restore_first_epochs() {
   const auto first = epochs_.earliest();
   if (!first || first->start_offset <= params_.log_start_offset) return ok();
   if (params_.clean_shutdown && !log_.config.is_tiered && !params_.finds_gaps) return ok();
-  LeaderEpochs all;
-  Offset last_batch;
-  for (const auto& segment : log_.segments) {
-    if (segment->base_offset() >= first->start_offset) break;
-    const auto has_epochs = has_epochs_before(*segment, first->start_offset);
-    if (!has_epochs) return has_epochs.error();
-    if (!*has_epochs) continue;
-    const auto noted = note_epochs(*segment, all, last_batch).run_inline();
-    if (!noted) return noted.error();
-  }
-  all.truncate_from_end(first->start_offset);
-  for (const auto& [epoch, start_offset] : epochs_.entries()) all.assign(epoch, start_offset);
-  epochs_ = std::move(all);
-  return ok();
+  return prepend_epochs_of(log_.segments, epochs_);
 }
 
 void LogLoader::mended(std::string_view what) {
@@ -254,8 +239,12 @@ Result<void> LogLoader::load_segment(Offset base_offset, std::optional<Offset> n
   const bool is_trusted = params_.clean_shutdown || (next_base_offset && *next_base_offset <= params_.recovery_point);
   const bool is_resized = params_.finds_gaps && next_base_offset && log_.inventory.has_other_size(**segment);
   if (is_resized) gap_search_.suspect_end(*next_base_offset);
-  if (!loaded || is_resized || (is_trusted && log_.inventory.has_other_aborts(**segment)))
-    loaded = rebuild_indexes(*segment);
+  // A crash leaves incomplete indexes of the segments that were not synced.
+  const bool has_other_aborts = is_trusted && log_.inventory.has_other_aborts(**segment);
+  const bool may_be_outdated = params_.finds_gaps && !log_.mark.exists();
+  if (is_resized || (is_trusted && !loaded) || (has_other_aborts && !may_be_outdated))
+    mended(offset_file_name(base_offset, kIndexSuffix));
+  if (!loaded || is_resized || has_other_aborts) loaded = rebuild_indexes(*segment);
   if (loaded) log_.segments.add(*segment);
   return loaded;
 }
@@ -283,7 +272,6 @@ Result<bool> LogLoader::mark_lost_end(Segment& segment, Offset next_base_offset)
 // Cuts nothing, because that would leave a gap before the next segment.  A torn segment is recovered later.  Other
 // damage stays until a reader finds it.
 Result<void> LogLoader::rebuild_indexes(const std::shared_ptr<Segment>& segment) {
-  mended(offset_file_name(segment->base_offset(), kIndexSuffix));
   if (params_.finds_gaps) {
     segment->begin_rebuild();
     gap_search_.rebuild_later(segment->base_offset());
@@ -336,11 +324,12 @@ Result<RecoveryRules> LogLoader::rules_after_crash(std::size_t index) {
                       .fills_gaps = params_.finds_gaps,
                       .trusts_epochs = !epochs_are_in_doubt_ && !epochs_are_damaged_};
   if (params_.keeps_synced_records) rules.synced_end = kept_end();
+  if (params_.has_other_copy) rules.skips_end = log_.mark.skips_end();
+  rules.before_cut = [this, segment = log_.segments[index]](std::uint32_t position, Offset offset) {
+    return cut_records_.before_cut(*segment, position, offset);
+  };
   if (index + 1 == log_.segments.size()) {
     rules.lost_base_offset = gap_search_.missing_after(log_.segments[index]->base_offset());
-    if (!log_.snapshots.offsets().empty()) rules.confirmed_end = *log_.snapshots.offsets().rbegin();
-    rules.distrusts_any_last_gap = params_.finds_gaps && !log_.config.cleanup_compact;
-    rules.distrusts_last_gap = params_.finds_gaps || (params_.has_other_copy && !log_.config.cleanup_compact);
     return rules;
   }
   Segment& next = *log_.segments[index + 1];
@@ -444,11 +433,12 @@ Result<void> LogLoader::drop_unused_segment() {
   return has_grown && *has_grown ? remove_segments_from(count - 1) : ok();
 }
 
-Result<void> LogLoader::remove_segments_from(std::size_t index) {
+Result<void> LogLoader::remove_segments_from(std::size_t index, bool may_keep) {
   has_removed_segments_ |= index < log_.segments.size();
   if (index == 0) log_.gaps.clear();
   while (log_.segments.size() > index) {
-    const auto discarded = log_.discard(log_.segments.remove(index)).run_inline();
+    const auto segment = log_.segments.remove(index);
+    const auto discarded = may_keep ? cut_records_.remove(segment) : log_.discard(segment).run_inline();
     if (!discarded) return discarded;
   }
   return ok();
@@ -465,15 +455,15 @@ Result<void> LogLoader::begin_segment(Offset base_offset) {
 }
 
 // A clean stop leaves the recovery point at the end of the log.  Where that and the last batches disagree, one of them
-// is damaged: unless the batches are without a flaw, what comes goes to a new segment at the recovery point, so that no
-// offset is given twice, and the old one stays as it is.
+// is damaged: unless the snapshot of the stop confirms the batches, or they are without a flaw, what comes goes to a
+// new segment at the recovery point, so that no offset is given twice, and the old one stays as it is.
 Result<void> LogLoader::find_end() {
   Segment& active = *log_.segments.active();
   const auto next = active.read_next_offset().run_inline();
   if (!next && !is_damage(next.error())) return next.error();
   const Offset end = params_.recovery_point;
   const bool may_doubt = params_.clean_shutdown && active.base_offset() < end;
-  if (next && (*next == end || !may_doubt)) {
+  if (next && (*next == end || !may_doubt || log_.snapshots.offsets().contains(*next))) {
     log_.log_end_offset = *next;
     return ok();
   }
@@ -503,7 +493,7 @@ Result<void> LogLoader::make_end_consistent() {
     }
     if (log_.log_end_offset < checkpointed_start) {
       files_were_lost = true;
-      const auto removed = remove_segments_from(0);
+      const auto removed = remove_segments_from(0, stored_epochs_.empty());  // Otherwise they confirm the start.
       if (!removed) return removed;
       epochs_.clear();
       const auto forgotten = log_.snapshots.remove_all().run_inline();
@@ -571,10 +561,15 @@ Result<void> LogLoader::load_producers() {
   if (!params_.finds_gaps && !recovery_.damaged_file.empty() &&
       recovered_producers_.end_offset() == log_.log_end_offset)
     log_.producers = std::move(recovered_producers_);
-  const auto replayed = replay_producers(log_, log_.producers).run_inline();
-  if (!replayed || !log_.fills_gaps) return replayed;
-  // After a clean stop the inventory also has the active segment, which only matters after the next one.
-  return params_.clean_shutdown && log_.segments.size() == 1 ? ok() : log_.write_inventory().run_inline();
+  return replay_producers(log_, log_.producers).run_inline();
+}
+
+// After a clean stop the inventory also has the active segment, which only matters after the next one.
+Result<void> LogLoader::list_segments() {
+  if (!log_.fills_gaps || (params_.clean_shutdown && log_.segments.size() == 1)) return ok();
+  const auto listed = log_.write_inventory().run_inline();
+  if (!listed || log_.mark.exists() || log_.segments.size() == 1) return listed;
+  return log_.mark.store({.skips_end = log_.log_end_offset}).run_inline();
 }
 
 // What was removed must not come back beside what will be appended.

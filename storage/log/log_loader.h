@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "storage/log/cut_records.h"
 #include "storage/log/gap_search.h"
 #include "storage/log/log.h"
 #include "storage/log/segment_recovery.h"
@@ -41,7 +42,7 @@ class LogLoader {
   std::optional<ResumePoint> resume(const std::shared_ptr<Segment>& segment);
   Offset kept_end() const;
   void mended(std::string_view what);
-  Result<void> remove_segments_from(std::size_t index);
+  Result<void> remove_segments_from(std::size_t index, bool may_keep = true);
   Result<void> drop_unused_segment();
   Result<void> find_gaps();
   Result<void> rebuild_epochs();
@@ -52,6 +53,7 @@ class LogLoader {
   Result<void> make_epochs_consistent(Offset log_start_offset);
   Result<void> store_rebuilt_indexes();
   Result<void> load_producers();
+  Result<void> list_segments();
   Result<void> sync_removals();
   Result<void> load_encryption();
   bool has_file(const std::string& name) const;
@@ -62,6 +64,7 @@ class LogLoader {
   std::vector<std::string> names_;  // Of the directory, sorted.
   LeaderEpochs epochs_;
   GapSearch gap_search_{log_, params_, epochs_};
+  CutRecords cut_records_{log_, params_, recovery_};
   std::vector<EpochEntry> stored_epochs_;  // What the file had.
   ProducerState recovered_producers_;      // Of the batches below its end offset, while segments are recovered.
   bool epochs_are_damaged_ = false;

@@ -77,7 +77,7 @@ Task<Result<Offset>> LogRebuild::around(Offset offset) {
 
 Task<Result<void>> LogRebuild::rebuild(std::size_t index) {
   const auto segment = log_.segments[index];
-  RecoveryRules rules{.distrusts_last_gap = suspected_ends.contains(end_offset_of(index))};
+  RecoveryRules rules{.skips_end = log_.mark.skips_end()};
   if (segment != log_.segments.active()) rules.next_base_offset = end_offset_of(index);
   LeaderEpochs epochs;
   producers_.set_end_offset(segment->base_offset());
@@ -104,7 +104,7 @@ Task<Result<void>> LogRebuild::split_at_damage(std::size_t index, Offset begin) 
   if (!file) co_return file.error();
   LogGap gap{begin, end_offset_of(index)};
   const auto damage = co_await find_end_of_damage(*file, position, segment->size_bytes(), begin,
-                                                  gap.end + (is_last ? 0 : -1), log_.config.cleanup_compact);
+                                                  gap.end + (is_last ? 0 : -1), log_.mark.skips_end());
   if (!damage) co_return damage.error();
   if (*damage) gap.end = (*damage)->next.header.base_offset;
   Result<void> done = ok();

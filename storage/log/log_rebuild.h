@@ -1,7 +1,5 @@
 #pragma once
 
-#include <set>
-
 #include "storage/log/log_state.h"
 
 namespace muir::storage {
@@ -26,9 +24,6 @@ class LogRebuild {
   Task<Result<void>> split_at_damage(std::size_t index, Offset begin);
   // Notes a gap, durably unless the disk is full.
   Task<Result<void>> add_gap(LogGap gap);
-
-  // The segments before these base offsets have lost their ends, so nothing confirms the offsets of their last batches.
-  std::set<Offset> suspected_ends;
 
  private:
   Task<Result<void>> load_producers(ProducerState& producers, std::size_t index) const;

@@ -21,6 +21,7 @@ LogState::LogState(Disk& log_disk, const Clock& log_clock, std::string log_direc
       epochs(disk, names),
       snapshots(disk, directory),
       trash(disk),
+      mark(disk, directory),
       flushed(clock.wall_ms()) {
   snapshots.is_suspended = [this] { return has_gap_in_producers(); };
 }
@@ -56,18 +57,29 @@ Task<Result<void>> LogState::write_epochs() {
   co_return ok();
 }
 
+bool LogState::hides_missing_segments() const {
+  return fills_gaps &&
+         (config.cleanup_compact || config.is_tiered || segments.first()->base_offset() < mark.skips_end());
+}
+
+Task<Result<void>> LogState::allow_skips_before(Offset end) {
+  if (!mark.exists() && !needs_mark()) co_return ok();
+  co_return co_await mark.allow_skips_before(end);
+}
+
 Task<Result<void>> LogState::write_inventory(Offset begin, Offset end) {
+  const bool needs_sizes = hides_missing_segments();
   SegmentInventory::Entries entries;
   for (const auto& segment : segments) {
     const bool is_active = segment == segments.active();
     if ((is_active && !closed) || (begin <= segment->base_offset() && segment->base_offset() < end)) continue;
     SegmentInventory::Entry entry{.abort_checksum = segment->transaction_index().checksum()};
-    if (lists_all_segments() && !is_active) entry.size_bytes = segment->size_bytes();
+    if (needs_sizes && !is_active) entry.size_bytes = segment->size_bytes();
     if (entry != SegmentInventory::Entry()) entries[segment->base_offset()] = entry;
   }
   // A size that is too large shows a gap also if its marker is lost.
   for (const LogGap& gap : gaps)
-    if (const auto next = entries.lower_bound(gap.end); lists_all_segments() && next != entries.begin())
+    if (const auto next = entries.lower_bound(gap.end); needs_sizes && next != entries.begin())
       ++std::prev(next)->second.size_bytes;
   if (fills_gaps && log_start_offset < segments.active()->base_offset())
     entries[kEpochsInInventory] = checksum_of_epochs(epochs.epochs(), segments.active()->base_offset());

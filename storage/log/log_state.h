@@ -14,6 +14,7 @@
 #include "storage/log/flush_progress.h"
 #include "storage/log/leader_epoch_file.h"
 #include "storage/log/log_config.h"
+#include "storage/log/log_mark.h"
 #include "storage/log/position_cache.h"
 #include "storage/log/producer_snapshots.h"
 #include "storage/log/producer_state.h"
@@ -66,8 +67,14 @@ struct LogState {
   // Lists the segments that no longer grow, except those in [begin, end), which are about to change.  The caller has
   // the turn of `flushes`.
   Task<Result<void>> write_inventory(Offset begin = {}, Offset end = {});
+  // Returns whether the inventory has the closed segments, or has to get them.
+  bool lists_all_segments() const { return hides_missing_segments() || inventory.has_sizes(); }
   // Returns whether offsets do not show a missing segment, and another replica could supply it.
-  bool lists_all_segments() const { return fills_gaps && (config.cleanup_compact || config.is_tiered); }
+  bool hides_missing_segments() const;
+  // Returns whether the log needs a mark: another copy could repair what that shows.
+  bool needs_mark() const { return fills_gaps || has_other_copy; }
+  // Makes the mark allow skipped offsets up to `end`.  The caller has the turn of `changes`.
+  Task<Result<void>> allow_skips_before(Offset end);
   // Syncs the file of the leader epochs, then the directory.
   Task<Result<void>> sync_names();
   // Moves the files of a segment to the trash and removes its producer snapshot.  Does not change `segments`.
@@ -82,7 +89,8 @@ struct LogState {
   std::optional<Uuid> topic_id;
   bool offline = false;
   bool closed = false;
-  bool fills_gaps = false;  // See LogGaps::enable().
+  bool fills_gaps = false;      // See LogGaps::enable().
+  bool has_other_copy = false;  // As in LogOpenParams, and for a log that is being moved here.
   DirectoryNames names;
 
   SegmentList segments;  // Never empty once the log is open.
@@ -92,6 +100,7 @@ struct LogState {
   ProducerSnapshots snapshots;
   SegmentTrash trash;
   SegmentInventory inventory;
+  LogMark mark;
   std::vector<LogGap> gaps;  // In the order of their offsets.
   std::unique_ptr<LogEncryption> encryption;
   bool needs_space = false;  // A change has failed because the disk is full.

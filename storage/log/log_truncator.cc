@@ -81,6 +81,11 @@ Task<Result<std::int64_t>> LogTruncator::truncate_in_turn(Offset offset) {
   if (const auto last = state_.segments[state_.segments.floor(offset)]; last->base_offset() < offset) {
     const auto located = co_await last->locate(offset);
     if (!located) co_return located.error();
+    // The whole batch is removed, and the next one begins at `offset`.
+    if (*located && (*located)->header.base_offset < offset) {
+      const auto allowed = co_await state_.allow_skips_before(offset);
+      if (!allowed) co_return allowed.error();
+    }
   }
   begin_truncation(offset);
   while (state_.segments.active()->base_offset() > offset) {
@@ -203,7 +208,8 @@ Task<Result<void>> LogTruncator::move_empty_log_to(Offset offset) {
 }
 
 Task<Result<void>> LogTruncator::truncate_fully_in_turn(Offset offset, Offset log_start_offset) {
-  const auto prepared = co_await create_spare_files(state_);
+  auto prepared = co_await create_spare_files(state_);
+  if (prepared && state_.inventory.has_sizes()) prepared = co_await state_.write_inventory(Offset{0}, kSkipsAnywhere);
   if (!prepared) co_return prepared;
   begin_truncation(offset);
   state_.log_end_offset = offset;

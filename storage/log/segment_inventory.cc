@@ -1,5 +1,6 @@
 #include "storage/log/segment_inventory.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -31,6 +32,18 @@ SegmentInventory SegmentInventory::parse(std::string_view text) {
     if (line == inventory_line(Offset{number(0)}, entry)) inventory.stored_[Offset{number(0)}] = entry;
   }
   return inventory;
+}
+
+// Entries below the offset 0 are not of segments.
+bool SegmentInventory::has_sizes() const {
+  return std::any_of(stored_.lower_bound(Offset{0}), stored_.end(),
+                     [](const auto& one) { return one.second.size_bytes != kAnySize; });
+}
+
+SegmentInventory::Entries SegmentInventory::without_sizes() const {
+  Entries entries = stored_;
+  for (auto one = entries.lower_bound(Offset{0}); one != entries.end(); ++one) one->second.size_bytes = kAnySize;
+  return entries;
 }
 
 bool SegmentInventory::has_other_aborts(Segment& segment) const {

@@ -11,8 +11,9 @@ namespace muir::storage {
 inline constexpr std::string_view kSegmentInventoryFile = "muir-segments";
 
 // Lists segments with their sizes and the checksums of their transaction indexes.  Without it a missing index looks
-// like a segment without aborted transactions, and a missing segment like a compacted or an uploaded one.  An entry
-// that is out of date only causes needless work. Format: docs/internals/formats/log-directory.md.  Owner: the LogState.
+// like a segment without aborted transactions, and a missing segment like a compacted or an uploaded one.  Other
+// brokers do not update it, so the sizes count only beside a LogMark.  Format: docs/internals/formats/log-directory.md.
+// Owner: the LogState.
 class SegmentInventory {
  public:
   static constexpr std::int64_t kAnySize = -1;
@@ -29,6 +30,8 @@ class SegmentInventory {
   static SegmentInventory parse(std::string_view text);
 
   const Entries& entries() const { return stored_; }
+  bool has_sizes() const;
+  Entries without_sizes() const;
   bool has_other_aborts(Segment& segment) const;
   bool has_other_size(const Segment& segment) const;
 

@@ -1,7 +1,6 @@
 #include "storage/log/segment_recovery.h"
 
 #include <algorithm>
-#include <bit>
 
 #include "storage/log/synced_damage.h"
 #include "storage/log/unprotected_fields.h"
@@ -55,14 +54,6 @@ Result<void> note_producer(Segment& segment, ProducerState& producers, const Bat
   return ok();
 }
 
-// Returns whether a gap of offsets is so near to a high power of two that compaction hardly ever leaves it.
-bool is_like_flipped_bit(std::int64_t gap) {
-  constexpr std::uint64_t kRareGapMin = 4096;
-  const auto size = static_cast<std::uint64_t>(gap);
-  const std::uint64_t tolerance = size / 1024;
-  return kRareGapMin <= size && size - tolerance <= std::bit_floor(size + tolerance);
-}
-
 // Compares the base offset and the leader epoch of each batch of a segment with those of its neighbours.
 class NeighbourCheck {
  public:
@@ -105,7 +96,6 @@ class NeighbourCheck {
       const auto written = co_await overwrite_leader_epoch(file_, batch.position, header.leader_epoch);
       if (!written) co_return written.error();
     }
-    has_gap_ |= header.base_offset != end_offset_;
     end_offset_ = header.last_offset() + 1;
     epoch_ = header.leader_epoch;
     co_return true;
@@ -113,28 +103,18 @@ class NeighbourCheck {
 
   // Returns whether the gap before a batch comes from a damaged base offset, and not from compaction.
   bool is_misplaced(const BatchHeader& header, const std::optional<BatchHeader>& next) const {
-    std::optional<Offset> next_base = next ? next->base_offset : rules_.next_base_offset;
-    const std::int64_t gap = header.base_offset - end_offset_;
-    const Offset end = header.last_offset() + 1;
-    const auto bound = next_base ? next_base : rules_.lost_base_offset;
+    auto bound = next ? next->base_offset : rules_.next_base_offset;
+    if (!bound) bound = rules_.lost_base_offset;
     if (bound && has_raised_base_offset(header, end_offset_, *bound)) return true;
-    if (gap == 0 || end == next_base || end == rules_.confirmed_end || !rules_.distrusts_last_gap) return false;
-    const bool is_one_bit = differ_in_one_bit(header.base_offset, end_offset_);
-    if (!rules_.fills_gaps) return !next && !has_gap_ && is_one_bit;
-    if (next_base && end < *next_base && is_like_flipped_bit(*next_base - end))
-      next_base.reset();  // It confirms nothing.
-    if (rules_.distrusts_any_last_gap && !has_gap_) return !next_base || is_like_flipped_bit(gap);
-    const bool is_unconfirmed = rules_.synced_end < end && (end_offset_ < rules_.synced_end || is_one_bit);
-    return !next_base && end != rules_.synced_end && (is_unconfirmed || is_like_flipped_bit(gap));
+    return std::max(end_offset_, rules_.skips_end) < header.base_offset;
   }
 
   const FilePtr file_;
   const std::uint32_t size_bytes_;
   const LeaderEpochs& epochs_;
   const RecoveryRules& rules_;
-  Offset end_offset_;  // These three describe the accepted batches.
+  Offset end_offset_;  // These two describe the accepted batches.
   std::optional<Epoch> epoch_;
-  bool has_gap_ = false;
 };
 
 // Indexes the batches of `scanner` up to the first that is wrong, and returns the position after them.
@@ -199,10 +179,6 @@ bool pass_over(const SyncedDamage& damage, Offset begin, Segment& segment, Produ
 
 }  // namespace
 
-bool differ_in_one_bit(Offset one, Offset other) {
-  return std::has_single_bit(static_cast<std::uint64_t>(one.value ^ other.value));
-}
-
 Task<Result<std::uint32_t>> recover_segment(Segment& segment, LeaderEpochs& epochs, ProducerState& producers,
                                             RecoveryRules rules, bool* has_damage) {
   const auto file = co_await segment.file();
@@ -232,6 +208,9 @@ Task<Result<std::uint32_t>> recover_segment(Segment& segment, LeaderEpochs& epoc
     neighbours.continue_at((*damage)->next.header.base_offset);
   }
   if (valid_bytes < size_before && !rules.may_cut) co_return segment.damaged(valid_bytes, Errc::corrupt_segment);
+  if (valid_bytes < size_before && rules.before_cut) {
+    if (const auto told = rules.before_cut(valid_bytes, neighbours.end_offset()); !told) co_return told.error();
+  }
   const auto ended = co_await segment.end_rebuild(valid_bytes);
   if (!ended) co_return ended.error();
   if (start > 0) segment.forget_verified();

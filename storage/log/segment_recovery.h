@@ -1,6 +1,9 @@
 #pragma once
 
+#include <functional>
+
 #include "storage/log/leader_epochs.h"
+#include "storage/log/log_mark.h"
 #include "storage/log/producer_state.h"
 #include "storage/log/resume_points.h"
 
@@ -9,21 +12,17 @@ namespace muir::storage {
 // Tells recover_segment() what it may change, and what follows the segment.
 struct RecoveryRules {
   bool may_cut = false;
-  // The last batch counts as damaged if one flipped bit of its base offset explains the only gap in the segment.
-  bool distrusts_last_gap = false;
-  bool distrusts_any_last_gap = false;     // The same for any number of bits.
+  Offset skips_end = kSkipsAnywhere;       // A batch that begins above it, and after a gap, has a damaged base offset.
   std::optional<Offset> next_base_offset;  // Both describe the start of the next segment, if they are known.
   std::optional<Epoch> next_epoch;
   std::optional<Offset> lost_base_offset;  // The base offset of the next segment, if its log file is missing.
-  std::optional<Offset> confirmed_end;     // A batch that ends at the newest producer snapshot is in place.
   Offset synced_end{0};     // Damage below it is no torn write, so the intact batches after it stay (synced_damage.h).
   bool fills_gaps = false;  // Such damage fails the recovery instead, so that the caller can make a gap of it.
   bool trusts_epochs = true;                // Otherwise the epoch of a batch is corrected only if other batches agree.
   const ResumePoint* resumes_at = nullptr;  // The indexes and the producers are those of this point.
+  // Is called before the file is cut at a position, with the offset after the batches that stay.  May be empty.
+  std::function<Result<void>(std::uint32_t, Offset)> before_cut;
 };
-
-// Returns whether one flipped bit turns one offset into the other.
-bool differ_in_one_bit(Offset one, Offset other);
 
 // Walks every batch of a segment that may be torn: checks structure and CRC, cuts the file where the first is wrong,
 // rebuilds the indexes, and notes leader epochs that `epochs` does not know yet.  `producers` is the state of the

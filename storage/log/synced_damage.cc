@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "storage/log/segment_recovery.h"
 #include "storage/log/unprotected_fields.h"
 
 namespace muir::storage {
@@ -34,8 +33,7 @@ struct IntactBatchSearch {
     if (!next) co_return next.error();
     if (!*next) co_return false;
     const BatchHeader& header = batch.header;
-    const Offset fitting_base = (*next)->base_offset + (header.base_offset - header.last_offset() - 1);
-    const bool is_lowered = !may_skip_offsets && differ_in_one_bit(header.base_offset, fitting_base);
+    const bool is_lowered = std::max(header.last_offset() + 1, skips_end) < (*next)->base_offset;
     if (!is_lowered && !has_raised_base_offset(header, begin, (*next)->base_offset)) co_return false;
     const auto third = co_await read_header_at(file, batch.end_position() + (*next)->size_bytes, file_end);
     if (!third) co_return third.error();
@@ -68,7 +66,7 @@ struct IntactBatchSearch {
   std::uint32_t file_end = 0;
   Offset begin;
   Offset synced_end;
-  bool may_skip_offsets = true;
+  Offset skips_end;
 };
 
 bool has_open_transaction(const ProducerEntry* producer) {
@@ -94,8 +92,8 @@ bool SyncedDamage::may_end_transaction_of(ProducerId producer, const ProducerSta
 
 Task<Result<std::optional<SyncedDamage>>> find_end_of_damage(FilePtr file, std::uint32_t position,
                                                              std::uint32_t file_end, Offset begin, Offset synced_end,
-                                                             bool may_skip_offsets) {
-  const IntactBatchSearch search{file, file_end, begin, synced_end, may_skip_offsets};
+                                                             Offset skips_end) {
+  const IntactBatchSearch search{file, file_end, begin, synced_end, skips_end};
   const auto claimed = co_await read_header_at(file, position, file_end);
   if (!claimed) co_return claimed.error();
   if (const std::optional<BatchHeader>& header = *claimed) {

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "storage/log/batch_scanner.h"
+#include "storage/log/log_mark.h"
 #include "storage/log/producer_state.h"
 
 namespace muir::storage {
@@ -22,9 +23,9 @@ struct SyncedDamage {
 };
 
 // Searches the first intact batch after the damage at `position`, which begins at the offset `begin`.  Returns nothing
-// unless that batch begins at or below `synced_end`.  `may_skip_offsets` is false for a log without compaction.
+// unless that batch begins at or below `synced_end`.  `skips_end` is that of the LogMark.
 Task<Result<std::optional<SyncedDamage>>> find_end_of_damage(FilePtr file, std::uint32_t position,
                                                              std::uint32_t file_end, Offset begin, Offset synced_end,
-                                                             bool may_skip_offsets = true);
+                                                             Offset skips_end = kSkipsAnywhere);
 
 }  // namespace muir::storage

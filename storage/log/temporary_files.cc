@@ -35,8 +35,9 @@ Result<void> TemporaryFiles::remove_temporary_files() {
   });
   if (!swaps) return swaps;
   // A snapshot of the metadata log that is being deleted is not ours.
-  const auto others = remove_files([](const std::string& name) {
-    return name.ends_with(kCleanedSuffix) || (name.ends_with(kDeletedSuffix) && !name.ends_with(".checkpoint.deleted"));
+  const auto others = remove_files([mark = log_.mark.name()](const std::string& name) {
+    return name.ends_with(kCleanedSuffix) ||
+           (name.ends_with(kDeletedSuffix) && !name.ends_with(".checkpoint.deleted") && name != mark);
   });
   if (!others) return others;
   return list_files();

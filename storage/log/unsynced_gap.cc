@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "storage/log/offset_checkpoint.h"
 #include "storage/log/segment_batches.h"
 
 namespace muir::storage {
@@ -20,11 +19,11 @@ Result<Offset> end_offset_of(Disk& disk, const CleanableLog& log, const Cleanabl
 }
 
 // A gap that begins below the recovery point was there when the log was synced.
-Result<std::optional<Offset>> find_gap(Disk& disk, const Log& log, Offset kept_end) {
+Result<std::optional<Offset>> find_gap(Disk& disk, Log& log, Offset kept_end) {
   const CleanableLog files = log.compactor().cleanable();
   for (std::size_t i = log.recovery().has_lost_start ? 1 : 0; i + 1 < files.segments.size(); ++i) {
     const Offset next = files.segments[i + 1].base_offset;
-    if (next <= std::max(log.recovery_point(), log.log_start_offset())) continue;
+    if (next <= std::max({log.recovery_point(), log.log_start_offset(), log.gaps().skips_end()})) continue;
     if (next <= kept_end && next < log.log_end_offset()) continue;  // Followers could not pass a gap at the end.
     const auto end = end_offset_of(disk, files, files.segments[i]);
     if (!end) return end.error();
@@ -35,17 +34,10 @@ Result<std::optional<Offset>> find_gap(Disk& disk, const Log& log, Offset kept_e
 
 }  // namespace
 
-bool may_have_been_cleaned(Disk& disk, const std::string& directory, bool if_unknown) {
-  const auto name = parse_partition_directory(directory.substr(directory.find_last_of('/') + 1));
-  const auto cleaned = read_offset_checkpoint(disk, parent_directory(directory), kCleanerCheckpoint).run_inline();
-  return !name || !cleaned ? if_unknown : cleaned->contains({name->topic, name->partition});
-}
-
 Result<std::optional<Offset>> cut_at_unsynced_gap(Disk& disk, Log& log, Offset kept_end) {
   if (log.config().cleanup_compact || log.segment_count() < 2) return std::optional<Offset>();
   auto gap = find_gap(disk, log, kept_end);
   if (!gap || !*gap) return gap;
-  if (may_have_been_cleaned(disk, log.directory(), true)) return std::optional<Offset>();
   if (**gap < log.log_start_offset()) {
     const auto emptied = log.truncator().truncate_fully_and_start_at(log.log_start_offset()).run_inline();
     if (!emptied) return emptied.error();

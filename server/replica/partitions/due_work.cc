@@ -36,7 +36,10 @@ Task<void> retain_due_partition(DuePartitions& due, std::shared_ptr<Partition> p
   const auto before = extent();
   co_await partition->upkeep().apply_retention();
   if (extent() != before) partition->log_moved();  // The files of the deleted segments wait for their removal.
-  if (const auto next = next_retention(partition->log())) due.remind(partition->id().key, *next);
+  const auto next_note = co_await partition->follower().note_all_deletions();
+  auto next = next_retention(partition->log());
+  if (next_note) next = std::min(next.value_or(*next_note), *next_note);
+  if (next) due.remind(partition->id().key, *next);
 }
 
 }  // namespace

@@ -99,7 +99,7 @@ Task<bool> GapRepair::agrees_after_gap(NodeId replica) {
 // Returns whether the piece may continue after these batches.
 bool GapRepair::add_batches(const OtherReplicas::Fetched& fetched, Piece& piece) const {
   const std::size_t size_before = piece.batches.size();
-  const bool is_compacted = log_->config().cleanup_compact;
+  const bool is_compacted = log_->config().cleanup_compact || piece.end < log_->gaps().skips_end();
   const bool is_in_sync = contains(partition_.state().registration().isr, others_.self());
   const OriginEvidence evidence{log_->leader_epochs(), gap_.end, fetched.high_watermark, is_in_sync};
   ByteView rest = fetched.batches;

@@ -6,8 +6,8 @@
 
 #include "server/runtime/log.h"
 #include "storage/log/file_names.h"
-#include "storage/log/kept_logs.h"
 #include "storage/log/partition_metadata.h"
+#include "storage/log/stray_directories.h"
 #include "storage/log/unsynced_gap.h"
 
 namespace muir::server {
@@ -176,10 +176,19 @@ void LogLoading::tell_recovery(Dir& dir, const storage::Log& log) {
   const storage::LogRecovery& recovery = log.recovery();
   dir.bytes_recovered += recovery.bytes_walked;
   if (recovery.bytes_cut > 0) {
-    log_warn("Truncated log at a torn or damaged batch", field("file", recovery.cut_file),
-             field("position", recovery.cut_position), field("bytes", recovery.bytes_cut),
-             field("log_end_offset", log.log_end_offset().value));
+    const LogEvent event("Truncated log at a torn or damaged batch");
+    const LogLevel level = recovery.is_unfinished_write ? LogLevel::kInfo : LogLevel::kWarn;
+    if (log_enabled(level, event))
+      log_line(level, event,
+               {field("file", recovery.cut_file), field("position", recovery.cut_position),
+                field("bytes", recovery.bytes_cut), field("log_end_offset", log.log_end_offset().value)});
   }
+  if (!recovery.kept_in.empty())
+    log_warn("Kept what recovery has removed from the only replica", field("dir", log.directory()),
+             field("kept_in", recovery.kept_in));
+  if (recovery.has_failed_to_keep)
+    log_error("Failed to keep what recovery has removed from the only replica: the disk is full",
+              field("dir", log.directory()));
   for (const std::string& file : recovery.shortened_files) log_warn("Segment has lost its end", field("file", file));
   if (!recovery.damaged_file.empty())
     log_error("Kept the synced records after a damaged batch", field("file", recovery.damaged_file));
@@ -196,8 +205,8 @@ Result<void> LogLoading::load(Dir& dir, const storage::FoundPartition& found) {
     return ok();
   }
   if (found.name.state == State::stray) {
-    if (!storage::read_kept_mark(manager_.disk_, found.path).run_inline())
-      log_warn("Ignored stray partition directory", field("dir", found.path));
+    const auto remains = manager_.disk_.status(found.path + "/" + std::string(storage::kRemainsFile)).get();
+    if (!remains || !*remains) log_warn("Ignored stray partition directory", field("dir", found.path));
     return ok();
   }
   const auto topic_id = storage::read_partition_metadata(manager_.disk_, found.path).run_inline();

@@ -1,6 +1,7 @@
 #include "server/replica/partitions/partition_follower.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "server/errors/replica_errc.h"
 #include "server/replica/partitions/hidden_divergence.h"
@@ -29,20 +30,15 @@ std::optional<Offset> start_of_split_batch(const storage::Log& log, ByteView rec
   return first->base_offset();
 }
 
-// Returns whether the leader has compacted the records after the end of `log`, and that end is so old that tombstones
-// or markers among them can have expired.  The leader keeps them for an absent replica, but not for an old backup.
-bool may_miss_deletions(const storage::Log& log, ByteView records, std::int64_t now_ms) {
+// Returns whether the leader has compacted the records after the end of `log`.
+bool is_compacted_after(const storage::Log& log, ByteView records) {
   Offset end = log.log_end_offset();
   auto batch = wire::BatchView::parse(records);
   for (; batch && batch->end_offset() == end + batch->record_count(); batch = wire::BatchView::parse(records)) {
     end = batch->end_offset();
     records = records.subspan(batch->size_bytes());
   }
-  if (!batch) return false;
-  std::int64_t written_ms = 0;
-  for (const auto& segment : log.compactor().cleanable().segments)
-    if (segment.size_bytes > 0) written_ms = std::min(segment.modified_ms, segment.largest_timestamp);
-  return now_ms - written_ms >= log.config().delete_retention_ms;
+  return batch.has_value();
 }
 
 }  // namespace
@@ -72,16 +68,37 @@ bool PartitionFollower::must_wait_to_follow() const {
   return is_throttled() && core_.host.quotas->follower.is_exceeded(core_.host.shard.clock().now());
 }
 
+// Returns false if tombstones or markers after the end of the log can have expired.  The leader keeps them while a
+// replica is out of sync, so that can only have happened before this process opened the log, as with an old backup.
+bool PartitionFollower::has_all_deletions() {
+  const storage::Log& log = *core_.log;
+  if (has_all_deletions_) return true;
+  const std::int64_t known_ms = log.compactor().had_all_deletions_at_ms(log.log_end_offset() < core_.lost_end);
+  has_all_deletions_ = log.size_bytes() == 0 || is_in_isr(core_) ||
+                       core_.host.shard.clock().wall_ms() - log.config().delete_retention_ms < known_ms;
+  return has_all_deletions_;
+}
+
+Task<std::optional<std::int64_t>> PartitionFollower::note_all_deletions() {
+  const auto self = core_.partition.shared_from_this();
+  const auto log = core_.log;
+  if (core_.stopped || !log->config().cleanup_compact || core_.state.registration().replicas.size() < 2 ||
+      log->size_bytes() == 0 || !has_all_deletions())
+    co_return std::nullopt;
+  const auto next_ms = co_await log->compactor().note_all_deletions();
+  if (next_ms) co_return *next_ms;
+  std::ignore = failures_.failed(*log, next_ms.error());
+  co_return std::nullopt;
+}
+
 // Returns the offset from which a compacted log has to be copied again.
 Task<std::optional<Offset>> PartitionFollower::find_unreliable_part(ByteView records, Epoch leader_epoch,
                                                                     Offset leader_high_watermark) {
   const auto log = core_.log;
-  if (!has_all_deletions_) has_all_deletions_ = log->size_bytes() == 0 || is_in_isr(core_);
   // Beyond its high watermark, the leader of a copy has only the gaps of its source.  It may be adding this replica to
   // the ISR.
   const bool is_current_copy = core_.state.is_copy() && leader_high_watermark <= log->log_end_offset();
-  if (!has_all_deletions_ && !is_current_copy &&
-      may_miss_deletions(*log, records, core_.host.shard.clock().wall_ms())) {
+  if (!has_all_deletions() && !is_current_copy && is_compacted_after(*log, records)) {
     log_warn("Copying a compacted log again, because it may lack expired tombstones",
              field("partition", core_.id.to_string()));
     co_return log->compactor().cleanable().segments.front().base_offset;
@@ -182,12 +199,13 @@ Task<Result<void>> PartitionFollower::truncate_to(Offset offset, Epoch leader_ep
   const auto turn = co_await core_.changes.turn();
   if (!follows_in(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;
   StorageWait waiting(core_.host.shard.clock().now());
+  const bool stays_complete = has_all_deletions() && core_.log->high_watermark() <= offset;
   auto truncated = co_await core_.log->truncator().truncate_to(offset);
   if (!truncated && storage::is_damage(truncated.error())) {
     const auto cut = co_await core_.log->gaps().cut_out_damage(offset);
     if (cut) truncated = co_await core_.log->truncator().truncate_to(offset);
   }
-  has_all_deletions_ = false;
+  has_all_deletions_ = stays_complete;
   self->recopier().restore_gaps();
   if (!truncated) co_return failures_.failed(truncated.error());
   core_.state.truncated(core_.log->log_end_offset());

@@ -56,6 +56,9 @@ class PartitionFollower {
   // Removes everything, and continues after records that are in the remote store.
   Task<Result<void>> start_after(storage::LogPrefix prefix, Epoch leader_epoch);
 
+  // Stores in a compacted log that it lacks no deletion, if that is known.  Returns when to call it again.
+  Task<std::optional<std::int64_t>> note_all_deletions();
+
   // Begins RemoteLogs::rebuild_follower() in the background.  Returns false if the broker has no tiered storage.
   bool begin_rebuild(Epoch leader_epoch, Offset leader_log_start);
   // Returns whether that is running.  The partition must not be fetched meanwhile.
@@ -68,6 +71,7 @@ class PartitionFollower {
   bool follows_in(Epoch leader_epoch) const;
   Task<void> rebuild(Epoch leader_epoch, Offset leader_log_start);
   Task<void> note_restart();
+  bool has_all_deletions();
   Task<std::optional<Offset>> find_unreliable_part(ByteView records, Epoch leader_epoch, Offset leader_high_watermark);
 
   PartitionCore& core_;
@@ -76,7 +80,7 @@ class PartitionFollower {
   std::optional<Epoch> rebuilds_in_;
   std::optional<Epoch> agrees_in_;                      // The leader of this epoch has accepted the end of the log.
   std::optional<std::pair<Epoch, Instant>> objection_;  // The first since then.
-  bool has_all_deletions_ = false;                      // The log was empty or up to date, and has lost nothing since.
+  bool has_all_deletions_ = false;                      // See has_all_deletions().
 };
 
 }  // namespace muir::server

@@ -114,7 +114,7 @@ SIMULATION_MUTANTS = BROKEN_RULES | UNDONE_FIXES
 # The history checker of faults/exactly_once has to notice these in a real broker.
 TRANSACTION_MUTANTS: dict[str, Mutant] = {
     "forgets_producers_at_restart": {"storage/log/log_loader.cc": [
-        "{+if (MUTANT) log_.producers.clear(log_.log_end_offset); +}if (!replayed || !log_.fills_gaps)"]},
+        "{+if (MUTANT) log_.producers.clear(log_.log_end_offset); +}if (!log_.fills_gaps || (params_.clean_shutdown &&"]},
     "reads_beyond_the_stable_offset": {"server/replica/partitions/partition_reader.cc": [
         "return {+MUTANT ? core_.state.high_watermark() : +}core_.log->last_stable_offset();"]},
     "skips_abort_markers": {"server/coordinator/host/marker_writer.cc": [
