@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """./dev bench report: three nodes of Muir beside three of Apache Kafka, under the load of stock clients.
 
-Rewrites the table and the two charts of docs/reference/performance.md, and the figures of the README.
+Rewrites the table and the chart of docs/reference/performance.md, and the figures of the README.
 """
 
 import argparse

@@ -47,12 +47,13 @@ class Row:
     unit: str
     limit: float | None = None
     is_headline: bool = False
+    is_fair: bool = True  # Otherwise it measures a cold or overloaded Kafka, and the manual leaves it out.
 
 
 def rows(stored: Stored) -> Iterator[Row]:
     yield Row(REAL_POINT, "CPU time of a record", "unit_cpu", "µs", CPU_RATIO_MAX, is_headline=True)
-    yield Row(REAL_POINT, "p99 end to end", "received_p99", "ms", is_headline=True)
-    yield Row(HIGHEST_POINT, f"highest rate with a p99 below {P99_MS_MAX} ms", "rate", "records/s", is_headline=True)
+    yield Row(REAL_POINT, "p99 end to end", "received_p99", "ms", is_fair=False)
+    yield Row(HIGHEST_POINT, f"highest rate with a p99 below {P99_MS_MAX} ms", "rate", "records/s", is_fair=False)
     for client in JAVA, LIBRDKAFKA:
         point = rate_point(client, MAIN_RATE)
         yield Row(point, "CPU time of a record", "unit_cpu", "µs", CPU_RATIO_MAX, client == JAVA)
@@ -62,9 +63,9 @@ def rows(stored: Stored) -> Iterator[Row]:
         yield Row(point, "p99 end to end", "received_p99", "ms", P99_RATIO_MAX, client == JAVA)
     measured = [size for size in stored["options"]["partitions"] if idle_point(size) in stored["raw"]["points"]]
     for point in map(idle_point, sorted(measured)[-1:]):
-        yield Row(point, "CPU time of a record", "unit_cpu", "µs")
-        yield Row(point, "p50 end to end", "received_p50", "ms")
-        yield Row(point, "p99 end to end", "received_p99", "ms", is_headline=True)
+        yield Row(point, "CPU time of a record", "unit_cpu", "µs", is_fair=False)
+        yield Row(point, "p50 end to end", "received_p50", "ms", is_fair=False)
+        yield Row(point, "p99 end to end", "received_p99", "ms", is_fair=False)
     for client in JAVA, LIBRDKAFKA:
         yield Row(read_point(client), "CPU time of a GB", "unit_cpu", "s", READ_RATIO_MAX)
         yield Row(read_point(client), "instructions of a GB", "unit_instructions", "million")
@@ -99,6 +100,8 @@ def medians(row: Row, *values: list[float]) -> str:
 def table(stored: Stored) -> str:
     lines, previous = [f"| load | figure | {MUIR} | {KAFKA} {KAFKA_RELEASE} | ratio |", "|---|---|--:|--:|---|"], ""
     for row, ours, theirs in measured_rows(stored):
+        if not row.is_fair:
+            continue
         ratio = ratio_of("", ours, theirs, row.unit).measured
         lines.append(f"| {row.point if row.point != previous else ''} | {row.what} | {medians(row, ours, theirs)} | {ratio} |")
         previous = row.point
@@ -134,15 +137,11 @@ def latency_lines(stored: Stored, places: dict[int, str]) -> list[charts.Line]:
 def draw_charts(stored: Stored, folder: pathlib.Path) -> Iterator[tuple[str, pathlib.Path]]:
     """Yields the title and the file of each chart that has points."""
     rates = {rate: rate_point(JAVA, rate) for rate in (*stored["options"]["rates"], MAIN_RATE)}
-    sizes = {PARTITIONS: rate_point(JAVA, IDLE_RATE)} | {size + PARTITIONS: idle_point(size) for size in stored["options"]["partitions"]}
-    for name, title, axis, places in (
-            ("latency-by-rate", "Latency by rate", f"records a second into {PARTITIONS} partitions", rates),
-            ("latency-by-partitions", "Latency by the number of partitions",
-             f"partitions, of which {PARTITIONS} get {IDLE_RATE:,} records a second", sizes)):
-        if lines := latency_lines(stored, places):
-            folder.mkdir(exist_ok=True)
-            charts.draw(folder / f"{name}.svg", title, axis, "end to end, ms", lines)
-            yield title, folder / f"{name}.svg"
+    if lines := latency_lines(stored, rates):
+        title, file = "Latency by rate", folder / "latency-by-rate.svg"
+        folder.mkdir(exist_ok=True)
+        charts.draw(file, title, f"records a second into {PARTITIONS} partitions", "end to end, ms", lines)
+        yield title, file
 
 
 def write(stored: Stored, tree: pathlib.Path) -> list[pathlib.Path]:

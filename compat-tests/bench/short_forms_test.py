@@ -75,12 +75,14 @@ class ShortForms(unittest.TestCase):
     def test_link_judges_the_delay(self) -> None:
         self.expect_published("link", 1)
 
-    def test_the_report_writes_a_table_and_two_charts(self) -> None:
+    def test_the_report_writes_a_table_and_a_chart(self) -> None:
         self.assertEqual(len(self.figures_with_targets("report")), 9)
         for page in PAGE, README:
-            self.assertIn("beside 100 idle partitions", (self.folder / page).read_text(encoding="utf-8"))
+            text = (self.folder / page).read_text(encoding="utf-8")
+            self.assertIn("CPU time of a record", text)
+            self.assertNotIn("beside 100 idle partitions", text)
         charts = re.findall(rf"\(({CHARTS}/.*\.svg)\)", (self.folder / PAGE).read_text(encoding="utf-8"))
-        self.assertEqual(len(charts), 2)
+        self.assertEqual(len(charts), 1)
         for chart in charts:
             self.assertIn("Apache Kafka, p99", xml.etree.ElementTree.parse((self.folder / PAGE).parent / chart).getroot().itertext())
 
