@@ -106,6 +106,13 @@ struct LogBench {
     recovery_point = log->recovery_point();
     log_start_offset = log->log_start_offset();
   }
+  // Apache Kafka and earlier releases do this when they open the log.
+  void remove_mark() {
+    for (const std::string& path : disk.paths()) {
+      if (!path.ends_with(kDeletedSuffix)) continue;
+      EXPECT_TRUE(disk.remove(path).get());
+    }
+  }
   void crash() {
     log.reset();
     disk.crash();

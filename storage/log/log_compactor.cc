@@ -51,11 +51,10 @@ Task<Result<std::int64_t>> LogCompactor::note_all_deletions() {
   if (const auto may = state_.usable(); !may) co_return may.error();
   LogMark::Facts facts = state_.mark.facts();
   const std::int64_t now_ms = std::max<std::int64_t>(state_.clock.wall_ms(), 0);
-  if (std::abs(now_ms - facts.complete_at_ms) < interval_ms && facts.complete_end <= state_.log_end_offset &&
-      facts.complete_at_ms > 0)
+  const bool is_recent = facts.complete_at_ms > 0 && std::abs(now_ms - facts.complete_at_ms) < interval_ms;
+  if (is_recent && facts.complete_end <= state_.log_end_offset && facts.skips_end != kSkipsAnywhere)
     co_return facts.complete_at_ms + interval_ms;
-  facts.complete_end = state_.high_watermark;
-  facts.complete_at_ms = now_ms;
+  facts = {std::min(facts.skips_end, state_.log_end_offset), state_.high_watermark, now_ms};
   const auto stored = co_await state_.mark.store(facts);
   if (!stored) co_return state_.failed(stored.error());
   co_return now_ms + interval_ms;

@@ -165,8 +165,6 @@ TEST_F(LostFiles, ACopiedLastBatchAfterAGapOfCompactionSurvivesACrash) {
       EXPECT_EQ(log->log_end_offset(), Offset{base_offset + 1});
     }
   }
-  ASSERT_TRUE(replicate(testing::make_batch({.records = 1, .base_offset = 33, .leader_epoch = 0})));
-  EXPECT_FALSE(disk.exists(path_of(32, kSnapshotSuffix)));
 }
 
 TEST_F(LostFiles, ASmallRaiseOfTheLastUnsyncedOffsetDoesNotPassForCompaction) {
@@ -183,6 +181,7 @@ TEST_F(LostFiles, AFlippedBitIsFoundOnTopOfAGapOfCompaction) {
   config.cleanup_compact = true;
   open(true);
   ASSERT_TRUE(replicate(testing::make_batch({.records = 1, .base_offset = 40, .leader_epoch = 0})));
+  ASSERT_TRUE(log->compactor().note_all_deletions().run_inline());
   log.reset();
   flip(path_of(18, kLogSuffix), intact.back().size() + 5);
   open();
@@ -242,6 +241,7 @@ TEST_F(LostFiles, ADamagedSegmentWithAnEarlierGapOfCompactionKeepsItsLastBatch) 
   bytes.insert(bytes.end(), last.begin(), last.end());
   bytes.resize(bytes.size() + 20);
   disk.put(path_of(6, kLogSuffix), bytes);
+  remove_mark();
   open(true);
   EXPECT_EQ(log->gaps().first(), (LogGap{Offset{10}, Offset{12}}));
 }

@@ -50,7 +50,8 @@ Error PartitionFailures::failed(const Error& error) {
   }
   const bool lacks_key = storage::is_key_unavailable(error);
   if (lacks_key) log_unavailable_key(core_.id, error, core_.host.shard.clock().now());
-  if (error == storage::Errc::disk_full || lacks_key) hand_over_to_others();
+  // A follower that cannot store the last records has no more room, and would lose those with acks=1.
+  if ((error == storage::Errc::disk_full && !core_.state.has_lagging_follower()) || lacks_key) hand_over_to_others();
   if (core_.log->is_offline() && !std::exchange(has_failed_, true))
     core_.host.log_failed(core_.partition.shared_from_this(), error);
   return core_.log->is_offline() || lacks_key ? make_error_code(ReplicaErrc::kafka_storage_error) : error;
