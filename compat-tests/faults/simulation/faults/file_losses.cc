@@ -6,11 +6,14 @@
 #include "compat-tests/faults/simulation/checks/intact_copies.h"
 #include "compat-tests/faults/simulation/clients/response_checks.h"
 #include "compat-tests/faults/simulation/faults/fault.h"
+#include "storage/log/log_mark.h"
 #include "storage/log/segment_inventory.h"
 #include "wire/record/batch.h"
 
 namespace muir::simulation {
 namespace {
+
+constexpr std::string_view kMarkPrefix = ".muir-mark.";
 
 bool is_in_leader_epoch(std::string_view segment, std::size_t position) {
   for (std::size_t at = wire::kBatchMagicAt - sizeof(Epoch); at < wire::kBatchMagicAt && at <= position; ++at)
@@ -57,6 +60,7 @@ class FileDamage {
     node_.damaged_paths.insert(path);
     if (kind == "loss" || kind == "old" || contents.cached().empty()) return revert(disk, path, kind != "old");
     const std::size_t position = draw_position(contents.cached(), kind != "cut");
+    if (breaks_checksum && kind == "flip" && is_in_unconfirmed_offset(path, contents.cached(), position)) return;
     fault_.begin(fmt::format("{} in {}/{} at byte {} of {}", kind, disk, path, position, contents.cached().size()));
     if (breaks_checksum && is_in_leader_epoch(contents.cached(), position))
       fault_.cluster.partitions_with_damaged_epochs.insert(path.substr(0, path.find('/')));
@@ -104,14 +108,15 @@ class FileDamage {
     const std::string directory = directory_of(path);
     const std::string inventory = directory + std::string(storage::kSegmentInventoryFile);
     if (path.ends_with(".swap")) return false;  // It is not listed yet.
-    if (path == inventory)
+    if (path == inventory || is_mark(path))
       return std::ranges::none_of(node_.damaged_paths,
                                   [&](const std::string& other) { return other.starts_with(directory); });
     if (!path.ends_with(".txnindex") && !(path.ends_with(".log") && may_skip_offsets(path))) return true;
     if (!find(inventory) || node_.damaged_paths.contains(inventory)) return false;
     const auto listed = storage::SegmentInventory::parse(find(inventory)->contents.cached()).entries();
     const auto entry = listed.find(Offset{std::stoll(path.substr(directory.size()))});
-    return entry != listed.end() && (path.ends_with(".txnindex") || entry->second.size_bytes >= 0);
+    return entry != listed.end() &&
+           (path.ends_with(".txnindex") || (entry->second.size_bytes >= 0 && has_mark(directory)));
   }
 
   bool is_only_replica(const std::string& path) const {
@@ -122,16 +127,39 @@ class FileDamage {
     return false;
   }
 
-  // Returns whether this is a closed segment of a log that may be compacted or tiered.
-  bool may_skip_offsets(const std::string& path) const {
+  static bool is_mark(std::string_view name) { return name.find(kMarkPrefix) != std::string_view::npos; }
+
+  // Returns the offset up to which the log may have gaps of compaction, as far as its files show.
+  Offset skips_end(const std::string& directory) const {
+    const auto& entries = find(directory)->entries;
+    const auto mark = std::ranges::find_if(entries, [](const auto& entry) { return is_mark(entry.first); });
+    return mark == entries.end() ? storage::kSkipsAnywhere : Offset{std::stoll(mark->first.substr(kMarkPrefix.size()))};
+  }
+
+  bool has_mark(const std::string& directory) const {
+    return std::ranges::any_of(find(directory)->entries, [](const auto& entry) { return is_mark(entry.first); });
+  }
+
+  // Returns the base offset of the segment after this one.
+  std::optional<Offset> next_base_offset(const std::string& path) const {
     const auto& entries = find(directory_of(path))->entries;
-    const auto is_segment = [](const auto& entry) { return entry.first.ends_with(".log"); };
-    if (std::none_of(entries.upper_bound(path.substr(directory_of(path).size())), entries.end(), is_segment))
-      return false;
-    return fault_.cluster.layout.store || std::ranges::any_of(fault_.cluster.committed, [&](const auto& one) {
-             const server::TopicImage* const topic = fault_.cluster.image->topics.find(one.first.first);
-             return one.second.was_compacted && topic != nullptr && path.starts_with(topic->name.name + "-");
-           });
+    const auto next = std::find_if(entries.upper_bound(path.substr(directory_of(path).size())), entries.end(),
+                                   [](const auto& entry) { return entry.first.ends_with(".log"); });
+    return next == entries.end() ? std::nullopt : std::optional(Offset{std::stoll(next->first)});
+  }
+
+  // Returns whether this is a closed segment whose loss the offsets do not show.
+  bool may_skip_offsets(const std::string& path) const {
+    const auto next = next_base_offset(path);
+    return next && (fault_.cluster.layout.store || *next <= skips_end(directory_of(path)));
+  }
+
+  // Returns whether the byte is in the base offset of a batch that no later one follows, and that may follow a gap.
+  bool is_in_unconfirmed_offset(const std::string& path, std::string_view segment, std::size_t position) const {
+    const std::size_t start = start_of_batch(segment, position);
+    const auto batch = wire::BatchView::parse(as_bytes(segment.substr(start)));
+    return batch && position < start + sizeof(Offset) && start + batch->size_bytes() == segment.size() &&
+           !next_base_offset(path) && batch->base_offset() < skips_end(directory_of(path));
   }
 
   Fault& fault_;
