@@ -122,7 +122,7 @@ Task<void> create_missing_topics(RequestContext& ctx, std::string_view group_id,
   const wire::CreateTopicsRequest request = creation_of(configured, ctx.services().config.request_timeout_ms);
   const wire::CreateTopicsResponse response = co_await create_topics(creating, request);
   for (const auto& topic : response.topics)
-    if (topic.error_code == wire::ErrorCode::NONE) audit_topic_on_demand(ctx, topic.name);
+    if (topic.error_code == wire::ErrorCode::NONE) audit_topic_on_demand(ctx, topic.name, true);
   const std::string errors = errors_of(response);
   if (errors.empty()) co_return;
   auto note = [&](GroupMachine& machine, Moment now, Effects&) {

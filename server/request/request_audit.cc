@@ -115,10 +115,11 @@ PendingResponse audit_changes(RequestContext& ctx, ByteView body, PendingRespons
   co_return response;
 }
 
-void audit_topic_on_demand(RequestContext& ctx, std::string_view stored) {
+void audit_topic_on_demand(RequestContext& ctx, std::string_view stored, bool is_created) {
   const TenantSet* const tenants = tenants_of_staff(ctx);
   const Tenant* const owner = tenants == nullptr ? ctx.session().tenant : tenants->owner_of(stored).get();
-  ctx.services().audit.changed(actor_of(ctx), creation_on_demand(owner, stored, wire::ErrorCode::NONE));
+  const auto outcome = is_created ? std::optional(wire::ErrorCode::NONE) : std::nullopt;
+  ctx.services().audit.changed(actor_of(ctx), creation_on_demand(owner, stored, outcome));
 }
 
 std::function<void(std::string_view, std::optional<wire::ErrorCode>)> audit_topics_later(

@@ -18,8 +18,8 @@ bool has_changes_to_audit(RequestContext& ctx);
 // Waits for `finish`, and logs each change in the request `body` with its outcome in the response.
 PendingResponse audit_changes(RequestContext& ctx, ByteView body, PendingResponse finish);
 
-// Logs a topic that was created because a request names it.
-void audit_topic_on_demand(RequestContext& ctx, std::string_view stored);
+// Logs a topic that is created because a request names it.  `is_created` is false if the outcome will not be known.
+void audit_topic_on_demand(RequestContext& ctx, std::string_view stored, bool is_created);
 
 // Returns a function that logs the outcome for each of these topics, or nullopt if that is unknown.  It may be called
 // on any shard, also after the request has ended.  The client is not one of a tenant.

@@ -16,7 +16,8 @@ Offset end_of_zeros_before(std::initializer_list<std::int64_t> base_offsets, boo
   const auto file = std::make_shared<MemoryFile>(bytes.size());
   std::ranges::copy(bytes, file->bytes().begin());
   const auto size = static_cast<std::uint32_t>(bytes.size());
-  const auto damage = find_end_of_damage(file, 0, size, Offset{9}, Offset{30}, may_skip_offsets).run_inline();
+  const Offset skips_end = may_skip_offsets ? kSkipsAnywhere : Offset{0};
+  const auto damage = find_end_of_damage(file, 0, size, Offset{9}, Offset{30}, skips_end).run_inline();
   return damage && *damage ? (*damage)->next.header.base_offset : kNoOffset;
 }
 

@@ -104,7 +104,7 @@ Task<wire::MetadataResponse> metadata(RequestContext& ctx, const wire::MetadataR
   const wire::CreateTopicsResponse created = co_await create_on_demand(ctx, creation);
   std::map<std::string_view, ErrorCode> refused;
   for (const auto& topic : created.topics) {
-    if (topic.error_code == ErrorCode::NONE) audit_topic_on_demand(ctx, topic.name);
+    if (topic.error_code == ErrorCode::NONE) audit_topic_on_demand(ctx, topic.name, true);
     if (topic.error_code == ErrorCode::TOPIC_AUTHORIZATION_FAILED || topic.error_code == ErrorCode::POLICY_VIOLATION)
       refused.emplace(topic.name, topic.error_code);
   }

@@ -56,7 +56,7 @@ Task<Result<void>> find_range(Partition& partition, Epoch leader_epoch,
   const auto leader_start = co_await list_offset(partition.id(), leader_epoch, kEarliest);
   if (!leader_start) co_return leader_start.error();
   if (*leader_start <= own_end) co_return ok();
-  log_warn("Starting a replica anew: its leader has deleted the records that it needs next",
+  log_info("Starting a replica anew: its leader has deleted the records that it needs next",
            field("partition", partition.id().to_string()), field("from", own_end.value),
            field("to", leader_start->value));
   co_return co_await partition.follower().restart_at(*leader_start, leader_epoch);
