@@ -71,6 +71,7 @@ TEST_F(OnlyReplica, KeepsNothingOfAnUnfinishedWrite) {
 
 TEST_F(OnlyReplica, StartsOnAFullDiskAndReportsWhatItCannotKeep) {
   log.reset();
+  recovery_point = Offset{5};
   disk.flip_bit(kLast, batch_bytes - 1, 0);
   disk.fill_between(disk.operations(), disk.operations() + 10'000);
   ASSERT_NO_FATAL_FAILURE(open());

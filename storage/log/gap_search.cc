@@ -131,9 +131,13 @@ Result<void> GapSearch::add_gap_after(Segment& segment, Offset next_base_offset)
 // A gap can also come from a wrong base offset of the batch before it.
 Result<void> GapSearch::rebuild_segments(Offset kept_end) {
   LogRebuild rebuild(log_, kept_end);
-  for (const LogGap& gap : log_.gaps)
-    if (std::max(log_.mark.skips_end(), log_.segments.first()->base_offset()) < gap.end)
-      to_rebuild_.insert(log_.segments[log_.segments.floor(gap.end + -1)]->base_offset());
+  for (const LogGap& gap : log_.gaps) {
+    if (gap.end <= std::max(log_.mark.skips_end(), log_.segments.first()->base_offset())) continue;
+    Segment& before = *log_.segments[log_.segments.floor(gap.end + -1)];
+    const auto is_contiguous = before.is_contiguous().run_inline();
+    if (!is_contiguous) return is_contiguous.error();
+    if (!*is_contiguous) to_rebuild_.insert(before.base_offset());
+  }
   if (first_recovered_ && log_.segments.floor(*first_recovered_) != SegmentList::kNone) {
     const auto has_snapshot = rebuild.has_snapshot_before(log_.segments.floor(*first_recovered_)).run_inline();
     if (!has_snapshot) return has_snapshot.error();

@@ -169,7 +169,9 @@ Result<void> LogLoader::rebuild_epochs() {
     const auto rebuilt = LogRebuild(log_, kept_end()).around(log_.segments[i]->base_offset()).run_inline();
     if (!rebuilt) return rebuilt.error();
   }
-  mended(kLeaderEpochFile);
+  // The file is written with the first sync of the log, and messages of old formats have no epochs.
+  const bool was_synced = params_.clean_shutdown || log_.segments.first()->base_offset() < params_.recovery_point;
+  if (was_synced && epochs_.entries() != stored_epochs_) mended(kLeaderEpochFile);
   return ok();
 }
 

@@ -13,11 +13,11 @@ from faults.cluster.replica_steps import (
     consume,
     crash,
     create,
+    in_sync,
     must,
     wait_for_line,
 )
 from harness.cluster.cluster import BOTH_ROLES, Node, start_all
-from harness.cluster.cluster_state import partitions_of
 from harness.polling import eventually
 from harness.record_batch import record_batch
 from harness.schema_client import Client
@@ -56,12 +56,12 @@ class HealthyLogs(ClusterTest):
         must(first, "IncrementalAlterConfigs", resources=[{"resource_type": 2, "resource_name": "table", "configs": [
             {"name": "cleanup.policy", "value": "delete"}, {"name": "retention.ms", "value": "-1"}]}])
         must(first, "AlterPartitionReassignments", topics=[{"name": "table", "partitions": [{"replicas": [2, 3]}]}])
-        eventually("it has moved", lambda: set(partitions_of(first.address, "table")[0].in_sync) == {2, 3})
+        eventually("it has moved", lambda: in_sync(first, "table") == {2, 3})
         records = consume(first, "table", "%o %k")
         for _ in range(2):
             crash(others)
             start_all(others)
-            eventually("both are in sync", lambda: set(partitions_of(others[0].address, "table")[0].in_sync) == {2, 3})
+            eventually("both are in sync", lambda: in_sync(others[0], "table") == {2, 3})
             self.assertEqual(consume(first, "table", "%o %k"), records)
         self.assertEqual([line for node in (*others, *self.cluster.pure_controllers) for line in alarms(node)], [])
 
@@ -78,11 +78,11 @@ class HealthyLogs(ClusterTest):
             mark.rename(folder / f"{start}.{int(noted_ms) - absence_ms}.{suffix}")
             self.write_compacted(leader, [5])
             follower.start()
-            self.cluster.wait_until_whole("table", 1)
+            eventually("it is in sync", lambda: in_sync(leader, "table") == {1, 2})
             self.assertEqual(COPIES_AGAIN in follower.log.read_text(), absence_ms > 0)
 
     def test_a_kill_of_one_node_with_a_topic_on_demand_is_no_alarm(self) -> None:
-        (node,) = self.start({}, [BOTH_ROLES]).nodes
+        (node,) = self.start({"auto.create.topics.enable": "true", "default.replication.factor": "1", "min.insync.replicas": "1"}, [BOTH_ROLES]).nodes
         with contextlib.closing(Client(node.address)) as client:
             client.until(lambda response: response.topics[0].error_code == "NONE", "Metadata", 9,
                          topics=[{"name": "demanded"}], allow_auto_topic_creation=True)

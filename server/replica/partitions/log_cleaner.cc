@@ -62,6 +62,14 @@ Task<Result<void>> remove_replaced_files_at_home(Partition& partition) {
   co_return ok();
 }
 
+// Returns whether a follower may be catching up on what its leader has cleaned: its active segment has gaps.  Each
+// round would write the whole log again for nothing.
+bool copies_compacted_records(Partition& partition) {
+  const auto& registration = partition.state().registration();
+  return partition.follower().follow_position() && registration.isr.size() < registration.replicas.size() &&
+         partition.log().compactor().cleanable().active_base_offset() < partition.log().gaps().skips_end();
+}
+
 // Returns whether a log that is not worth cleaning now may become so although it does not change.
 bool ripens_with_time(const storage::CleanableLog& log, Offset first_dirty) {
   const bool has_lag = log.config.min_compaction_lag_ms > 0 ||
@@ -176,7 +184,8 @@ Task<std::vector<LogCleaner::Candidate>> LogCleaner::candidates_at_home(DueParti
     if (!log.config().cleanup_compact || log.is_offline()) continue;
     const TopicIdPartition& id = partition->id();
     // It would be chosen in every round and fail, and no other log would be cleaned.
-    if (log.encryption() != nullptr && !log.encryption()->has_key()) {
+    const bool lacks_key = log.encryption() != nullptr && !log.encryption()->has_key();
+    if (lacks_key || copies_compacted_records(*partition)) {
       due.remind(id.key);
       continue;
     }
