@@ -53,6 +53,10 @@ ConfigMap topic_layers(const ConfigMap& topic, const BrokerConfig& broker) {
   return layers;
 }
 
+std::optional<std::string> inherited_topic_value(std::string_view topic_key, const BrokerConfig& broker) {
+  return broker_value(topic_key, broker);
+}
+
 ConfigMap topic_values_of_broker(const ConfigMap& described) {
   ConfigMap values;
   for (const ConfigKey& key : topic_keys())

@@ -8,6 +8,9 @@ namespace muir::server {
 // broker's synonym.  Keys that neither has are absent: their default holds.
 ConfigMap topic_layers(const ConfigMap& topic, const BrokerConfig& broker);
 
+// Returns what a topic inherits for one key, in its units and from any synonym.  Nothing if the broker has none.
+std::optional<std::string> inherited_topic_value(std::string_view topic_key, const BrokerConfig& broker);
+
 // Returns the values that topics inherit from a broker that has described these keys.
 ConfigMap topic_values_of_broker(const ConfigMap& described);
 

@@ -58,6 +58,7 @@ void read_note_part(std::string_view key, std::string_view value, DeletionNote& 
   if (kind == "outcome") note.commits[note_number(key)] = value == "commit";
   while (kind == "layout" && !value.empty())
     note.partitions.push_back({nodes_of_text(take_field(value, '/')), nodes_of_text(take_field(value, ';'))});
+  while (kind == "places" && !value.empty()) note.directories.push_back(note_id(take_field(value, ',')));
   if (kind != "cut") return;
   DeletionNote::Cut& cut = note.cuts[note_number(key)];
   cut.end = note_number(take_field(value, ','));
@@ -75,6 +76,18 @@ DeletionEntry entry_named_by(const ConfigResource& resource) {
 }
 
 }  // namespace
+
+Retention DeletionNote::former_retention() const {
+  const auto limit = [this](std::string_view key) {
+    return parse_java_integer<std::int64_t>(note_text(settings, key)).value_or(-1);
+  };
+  return {limit("retention.ms"), limit("retention.bytes")};
+}
+
+void DeletionNote::set_former_retention(const Retention& retention) {
+  settings["retention.ms"] = std::to_string(retention.ms);
+  settings["retention.bytes"] = std::to_string(retention.bytes);
+}
 
 ConfigResource deletion_resource(const DeletionNote& note) {
   return {ConfigResourceType::TOPIC, fmt::format("{}{}:{}", kDeletedMark, note.topic, note.id.to_string())};
@@ -98,6 +111,11 @@ DynamicConfigs to_configs(const DeletionNote& note) {
   for (const DeletionNote::Partition& one : note.partitions) {
     std::string& text = configs[fmt::format("layout:{:05}", piece)];
     text += fmt::format("{}/{};", nodes_to_text(one.replicas), nodes_to_text(one.in_sync));
+    if (text.size() > kLayoutBytesMax) ++piece;
+  }
+  for (const Uuid& directory : note.directories) {
+    std::string& text = configs[fmt::format("places:{:05}", piece)];
+    text += directory.to_string() + ",";
     if (text.size() > kLayoutBytesMax) ++piece;
   }
   return configs;
@@ -148,20 +166,41 @@ std::vector<DeletionEntry> deletions_of(const MetadataImage& image, std::string_
   return has_deletions(image) ? deletions_with_prefix(image, std::string(topic) + ":") : std::vector<DeletionEntry>();
 }
 
-std::optional<DeletionNote> note_for_records(const MetadataImage& image, const TopicImage& topic) {
-  std::optional<DeletionNote> newest;
+std::vector<DeletionNote> notes_of_records(const MetadataImage& image, const TopicImage& topic) {
+  std::vector<DeletionNote> notes;
   for (const DeletionEntry& entry : deletions_of(image, topic.name.name)) {
     auto note = entry.is_of_records ? find_deletion(image, entry.id) : std::nullopt;
-    if (note && note->source_id == topic.id) newest = note->has_returned ? std::nullopt : std::move(note);
+    if (note && note->source_id == topic.id) notes.push_back(std::move(*note));
   }
-  return newest;
+  return notes;
+}
+
+std::optional<DeletionNote> note_for_records(const MetadataImage& image, const TopicImage& topic) {
+  std::vector<DeletionNote> notes = notes_of_records(image, topic);
+  if (notes.empty() || notes.back().has_returned) return std::nullopt;
+  return std::move(notes.back());
+}
+
+bool fits_partitions(const DeletionNote& note, const TopicImage& topic) {
+  if (note.partitions.size() < topic.partitions.size()) return false;
+  std::size_t next = 0;
+  for (const auto& [index, partition] : topic.partitions) {
+    bool has_stayed = false;
+    for (const NodeId node : note.partitions[static_cast<std::size_t>(index.value)].replicas) {
+      const Uuid then = next < note.directories.size() ? note.directories[next++] : kZeroUuid;
+      if (!contains(partition->replicas, node)) continue;
+      const Uuid now = partition->directory_of(node);
+      has_stayed |= now == then || is_reserved_directory(now) || is_reserved_directory(then);
+    }
+    if (!has_stayed) return false;
+  }
+  return true;
 }
 
 bool needs_note_for_records(const MetadataImage& image, const TopicImage& topic, std::int64_t now_ms) {
   if (find_system_topic(topic.name.name) != nullptr || is_repartition_topic(topic.name.name)) return false;
   const auto note = note_for_records(image, topic);
-  return !note || note->partitions.size() < topic.partitions.size() ||
-         now_ms - note->time_ms > (note->until_ms - note->time_ms) / 4;
+  return !note || !fits_partitions(*note, topic) || now_ms - note->time_ms > (note->until_ms - note->time_ms) / 4;
 }
 
 std::map<Uuid, std::string> changed_deletions(const MetadataChanges& changes) {

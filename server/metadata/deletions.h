@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "server/metadata/metadata_image.h"
+#include "server/metadata/retention.h"
 
 namespace muir::server {
 
@@ -26,6 +27,9 @@ struct DeletionNote {
   };
 
   bool is_of_records() const { return !source_id.is_zero(); }
+  // Removed records are kept if this retention would have kept them.
+  Retention former_retention() const;
+  void set_former_retention(const Retention& retention);
 
   Uuid id;  // The topic returns with it.
   std::string topic;
@@ -38,6 +42,7 @@ struct DeletionNote {
   bool has_returned = false;
   DynamicConfigs settings;
   std::vector<Partition> partitions;
+  std::vector<Uuid> directories;         // Of all replicas in their order.  May be empty.
   std::map<std::int64_t, bool> commits;  // By producer id: the outcome of its first transaction that ended afterwards.
   std::map<std::int64_t, Cut> cuts;      // By partition.
 };
@@ -62,8 +67,12 @@ std::optional<DeletionNote> find_deletion(const MetadataImage& image, const Uuid
 // These return the oldest first.
 std::vector<DeletionEntry> deletions_with_prefix(const MetadataImage& image, std::string_view prefix);
 std::vector<DeletionEntry> deletions_of(const MetadataImage& image, std::string_view topic);
+std::vector<DeletionNote> notes_of_records(const MetadataImage& image, const TopicImage& topic);
 // Returns the note under which the topic now keeps the records that it removes.
 std::optional<DeletionNote> note_for_records(const MetadataImage& image, const TopicImage& topic);
+// Returns whether each partition still has a replica in a directory that the note names.  One such replica has seen all
+// removals, so it can return them.
+bool fits_partitions(const DeletionNote& note, const TopicImage& topic);
 // Returns whether a removal of records needs a new note.  One note serves for a quarter of its period.
 bool needs_note_for_records(const MetadataImage& image, const TopicImage& topic, std::int64_t now_ms);
 // Returns the topics of the notes that were added, changed or removed, by the ids of the notes.

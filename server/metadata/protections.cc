@@ -50,6 +50,12 @@ std::vector<std::pair<std::string, std::string>> protections_with_prefix(const M
   return found;
 }
 
+bool has_protections(const MetadataImage& image) {
+  const ConfigResource first = protections_resource("", false);
+  const auto at = image.configs.all().lower_bound(first);
+  return at != image.configs.all().end() && at->first.type == first.type && at->first.name.starts_with(first.name);
+}
+
 // A tenant gets these messages too, so they do not show it the operator's patterns.
 std::optional<std::string> protection_of(const MetadataImage& image, std::string_view topic) {
   if (is_link_topic(topic)) return std::nullopt;

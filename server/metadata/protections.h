@@ -23,6 +23,8 @@ ConfigResource protections_resource(std::string_view prefix, bool is_of_tenant);
 std::vector<std::pair<std::string, std::string>> protections_with_prefix(const MetadataImage& image,
                                                                          std::string_view prefix);
 
+bool has_protections(const MetadataImage& image);
+
 // Returns why the topic cannot be deleted, and the remedy.
 std::optional<std::string> protection_of(const MetadataImage& image, std::string_view topic);
 

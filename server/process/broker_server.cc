@@ -19,6 +19,7 @@
 #include "server/process/stall_watch.h"
 #include "server/replica/encryption/key_slots.h"
 #include "server/replica/partitions/clean_stop.h"
+#include "server/replica/partitions/remains_keeper.h"
 #include "server/runtime/log.h"
 #include "server/runtime/stop_signals.h"
 #include "server/tenancy/quota/client_quota_manager.h"
@@ -126,6 +127,7 @@ ConfigResult<> BrokerServer::open_tiering(const Services& services) {
   tiering_ = std::make_unique<Tiering>(std::move(dependencies), std::move(*settings), dialer);
   services_.tiering = tiering_.get();
   replicas_.set_remote_logs(*tiering_);
+  replicas_.remains().store = tiering_->kept_store(logs_->disk());
   shared_.publisher.subscribe(*tiering_);
   return {};
 }
@@ -265,6 +267,7 @@ Task<ConfigResult<>> BrokerServer::start(std::vector<Endpoint> advertised) {
 }
 
 Task<ConfigResult<>> BrokerServer::unfence() {
+  co_await links_->report_defaults();  // A lower retention needs its notes before this broker leads.
   const auto unfenced = co_await lifecycle_.unfence();
   if (!unfenced) co_return unfenced;
   Shard::current()->tasks().spawn("heartbeats", lifecycle_.keep_alive());

@@ -14,6 +14,7 @@ namespace muir::storage {
 namespace {
 
 constexpr std::uint64_t kKeptFileBytesMax = 1 << 20;
+constexpr std::size_t kRemoteRangesMax = 20'000;  // They fit into the mark.
 
 std::string kept_ending(PartitionId partition, const Uuid& id) {
   return fmt::format("-{}.{:016x}{:016x}{}", partition.value, load_big_endian<std::uint64_t>(id.bytes.data()),
@@ -23,6 +24,8 @@ std::string kept_ending(PartitionId partition, const Uuid& id) {
 std::string kept_file(const std::string& directory, std::string_view name) {
   return fmt::format("{}/{}", directory, name);
 }
+
+bool is_at_end(std::istringstream& text) { return text.eof() || (text >> std::ws).eof(); }
 
 Task<Result<void>> copy_file_head(Disk& disk, FilePtr from, std::uint64_t size, std::string path) {
   const auto before = co_await disk.status(path);
@@ -61,7 +64,14 @@ std::optional<KeptMark> parse_kept_mark(std::string_view line) {
   KeptMark mark;
   text >> mark.start.value >> mark.high_watermark.value >> mark.end.value >> mark.leader_epoch.value >> mark.is_whole;
   if (!text || mark.start < Offset{0} || mark.end < mark.start) return std::nullopt;
-  return mark;
+  if (is_at_end(text)) return mark;  // Of an earlier release.
+  text >> mark.bytes >> mark.largest_timestamp >> mark.is_closed >> mark.is_whole;
+  for (Offset reached{0}; text && !is_at_end(text); reached = mark.remote.back().end) {
+    OffsetRange& range = mark.remote.emplace_back();
+    text >> range.begin.value >> range.end.value;
+    if (!text || range.begin < reached || range.end <= range.begin || mark.end < range.end) return std::nullopt;
+  }
+  return text.fail() ? std::nullopt : std::optional(mark);
 }
 
 Task<std::optional<KeptMark>> read_kept_mark(Disk& disk, std::string directory) {
@@ -71,8 +81,12 @@ Task<std::optional<KeptMark>> read_kept_mark(Disk& disk, std::string directory) 
 }
 
 Task<Result<void>> write_kept_mark(Disk& disk, std::string directory, KeptMark mark) {
-  const std::string text = fmt::format("{} {} {} {} {:d}\n", mark.start.value, mark.high_watermark.value,
-                                       mark.end.value, mark.leader_epoch.value, mark.is_whole);
+  // Earlier releases read five numbers, and cannot fetch from the store.
+  std::string text = fmt::format("{} {} {} {} {:d} {} {} {:d} {:d}", mark.start.value, mark.high_watermark.value,
+                                 mark.end.value, mark.leader_epoch.value, mark.is_whole && mark.remote.empty(),
+                                 mark.bytes, mark.largest_timestamp, mark.is_closed, mark.is_whole);
+  for (const OffsetRange& range : mark.remote) text += fmt::format(" {} {}", range.begin.value, range.end.value);
+  text += '\n';
   OwnedBytes bytes(as_bytes(text).begin(), as_bytes(text).end());
   co_return co_await write_atomically(disk, kept_file(directory, kRemainsFile), std::move(bytes),
                                       NameDurability::with_directory);
@@ -90,88 +104,188 @@ Task<Result<void>> remove_kept_log(Disk& disk, std::string directory) {
   co_return done;
 }
 
-Task<Result<void>> remove_kept_segments(Disk& disk, std::string directory) {
+Task<Result<void>> remove_kept_segments(Disk& disk, std::string directory, Offset end) {
   const auto names = co_await disk.list(directory);
   if (!names) co_return names.error();
   Result<void> done = ok();
   for (const std::string& name : *names) {
     const std::string path = kept_file(directory, name);
-    if (done && offset_of_file(name)) done = co_await disk.remove(path);
+    if (done && offset_of_file(name).value_or(end) < end) done = co_await disk.remove(path);
   }
   co_return done;
 }
 
-SegmentKeeper::SegmentKeeper(LogState& log)
-    : log_(log),
-      path_(log.config.kept_id.is_zero() || log.name.state != PartitionDirectory::State::live
-                ? ""
-                : kept_log_path(parent_directory(log.directory), log.name.topic, log.name.partition,
-                                log.config.kept_id)) {}
+Task<Result<SegmentFiles>> measure_segments(Disk& disk, std::string directory) {
+  const auto names = co_await disk.list(directory);
+  if (!names) co_return names.error();
+  SegmentFiles files;
+  for (const std::string& name : *names) {
+    if (!name.ends_with(kLogSuffix)) continue;
+    const std::string path = kept_file(directory, name);
+    const auto status = co_await disk.status(path);
+    if (!status) co_return status.error();
+    if (*status) files.bytes += static_cast<std::int64_t>((*status)->size_bytes);
+    if (!files.first) files.first = offset_of_file(name);
+  }
+  co_return files;
+}
+
+std::string fetched_segment_path(const std::string& directory) {
+  return kept_file(directory, "fetched").append(kDeletedSuffix);
+}
+
+Task<Result<void>> add_fetched_segment(Disk& disk, std::string directory, OffsetRange offsets) {
+  auto mark = co_await read_kept_mark(disk, directory);
+  if (!mark) co_return Errc::closed;
+  std::vector<OffsetRange> left;
+  for (const OffsetRange& range : mark->remote) {
+    if (range.begin < offsets.begin) left.push_back({range.begin, std::min(range.end, offsets.begin)});
+    if (offsets.end < range.end) left.push_back({std::max(range.begin, offsets.end), range.end});
+  }
+  if (left == mark->remote) co_return Errc::closed;
+  mark->remote = std::move(left);
+  mark->end = mark->high_watermark = std::max(mark->end, offsets.end);
+  const std::string from = fetched_segment_path(directory);
+  const std::string to = kept_file(directory, offset_file_name(offsets.begin, kLogSuffix));
+  const auto status = co_await disk.status(from);
+  if (!status) co_return status.error();
+  if (*status) mark->bytes += static_cast<std::int64_t>((*status)->size_bytes);
+  auto done = co_await disk.rename(from, to);
+  if (done) done = co_await disk.sync_directory(directory);
+  if (done) done = co_await write_kept_mark(disk, directory, *mark);
+  co_return done;
+}
+
+SegmentKeeper::SegmentKeeper(LogState& log) : log_(log), id_(log.config.kept_id), path_(path_of(id_)) {}
+
+std::string SegmentKeeper::path_of(const Uuid& id) const {
+  if (id.is_zero() || log_.name.state != PartitionDirectory::State::live) return "";
+  return kept_log_path(parent_directory(log_.directory), log_.name.topic, log_.name.partition, id);
+}
 
 Task<void> SegmentKeeper::note_start() {
-  if (path_.empty()) co_return;
-  const Uuid id = log_.config.kept_id;
-  const KeptMark mark{log_.log_start_offset, log_.log_start_offset, log_.log_start_offset};
-  const auto known = co_await read_kept_mark(log_.disk, path_);
+  std::optional<KeptMark> known;
+  if (!path_.empty()) known = co_await read_kept_mark(log_.disk, path_);
   if (known) co_return;
+  if (!log_.config.former_kept_ids.empty()) static_cast<void>(co_await complete(true));
+  if (path_.empty()) co_return;
+  const KeptMark mark{log_.log_start_offset, log_.log_start_offset, log_.log_start_offset};
   auto done = co_await log_.disk.create_directory(path_);
-  if (done) done = co_await write_partition_metadata(log_.disk, path_, id);
+  if (done) done = co_await write_partition_metadata(log_.disk, path_, id_);
   if (done) done = co_await write_kept_mark(log_.disk, path_, mark);
   const std::string parent = parent_directory(path_);
   if (done) done = co_await log_.disk.sync_directory(parent);
   if (!done) static_cast<void>(co_await remove_partition_directory(log_.disk, path_));
 }
 
-// A gap could hide the marker of an aborted transaction, so the segments before one go.
-Task<Result<void>> SegmentKeeper::extend(KeptMark mark, Offset from, Offset to) {
-  Result<void> done = ok();
-  if (mark.end < from) done = co_await remove_kept_segments(log_.disk, path_);
+// A gap could hide the marker of an aborted transaction, so the segments before one go, unless the store can fill it.
+Task<Result<void>> SegmentKeeper::continue_at(const std::string& path, KeptMark& mark, Offset from) {
+  const auto files = co_await measure_segments(log_.disk, path);
+  if (!files) co_return files.error();
+  if (files->bytes < mark.bytes) mark.is_whole = false;
+  if (from <= mark.end) co_return ok();
+  const Offset end = std::exchange(mark.end, from);
+  if (mark.start < from && log_.config.is_tiered && mark.remote.size() < kRemoteRangesMax) {
+    if (mark.remote.empty() || mark.remote.back().end < end) mark.remote.push_back({end, from});
+    mark.remote.back().end = from;
+    mark.largest_timestamp = std::max(mark.largest_timestamp, log_.clock.wall_ms());
+    co_return ok();
+  }
+  mark = KeptMark{mark.start, from, from};
+  co_return co_await remove_kept_segments(log_.disk, path);
+}
+
+Task<Result<void>> SegmentKeeper::store(const std::string& path, KeptMark& mark) {
   auto keys = co_await read_file(log_.disk, kept_file(log_.directory, kEncryptionMetadataFile), kKeptFileBytesMax);
   if (!keys) co_return keys.error();
-  if (done && *keys)
-    done = co_await write_atomically(log_.disk, kept_file(path_, kEncryptionMetadataFile), std::move(**keys));
-  mark.end = mark.high_watermark = std::max(to, mark.start);
+  Result<void> done = ok();
+  if (*keys) done = co_await write_atomically(log_.disk, kept_file(path, kEncryptionMetadataFile), std::move(**keys));
+  if (done) done = co_await log_.disk.sync_directory(path);
+  const auto files = co_await measure_segments(log_.disk, path);
+  if (!files) co_return files.error();
+  mark.bytes = files->bytes;
+  mark.high_watermark = mark.end;
   mark.leader_epoch = log_.epochs.epochs().latest_epoch().value_or(kNoEpoch);
-  if (done) done = co_await write_kept_mark(log_.disk, path_, mark);
+  if (done) done = co_await write_kept_mark(log_.disk, path, mark);
   co_return done;
 }
 
 Task<std::size_t> SegmentKeeper::prepare(std::size_t count) {
   if (path_.empty() || count == 0 || log_.log_start_offset < log_.segments[count]->base_offset()) co_return count;
   auto mark = co_await read_kept_mark(log_.disk, path_);
-  if (!mark) co_return count;
+  if (!mark || mark->is_closed) co_return count;
   LogConfig former = log_.config;
   former.retention_ms = former.former_retention_ms;
   former.retention_bytes = former.former_retention_bytes;
   const DeletableSegments anyway(
       log_.segments, former, {log_.log_start_offset, log_.high_watermark, log_.log_end_offset}, RetentionKind::total);
-  const std::size_t expired = std::min(count, std::max(anyway.by_size(), anyway.by_time(log_.clock.wall_ms())));
-  const Offset from = log_.segments[expired]->base_offset();
+  // Retention stops at the first segment that is too young, and that may be one that is kept or in the store.
+  const std::int64_t now_ms = log_.clock.wall_ms();
+  const bool is_blocked = now_ms - mark->largest_timestamp <= former.retention_ms ||
+                          (former.is_tiered && mark->end < log_.segments.first()->base_offset());
+  const std::size_t expired = std::min(count, std::max(anyway.by_size(), is_blocked ? 0 : anyway.by_time(now_ms)));
+  // A segment below the start belongs to the former kept log.
+  std::size_t first = expired;
+  while (first < count && log_.segments[first + 1]->base_offset() <= mark->start) ++first;
+  const Offset from = log_.segments[first]->base_offset();
   if (expired > 0) mark->start = std::max(mark->start, from);
-  const auto extended = co_await extend(*mark, from, log_.segments[count]->base_offset());
-  co_return extended ? expired : count;
+  auto done = co_await continue_at(path_, *mark, from);
+  mark->end = std::max(mark->end, log_.segments[count]->base_offset());
+  for (std::size_t i = first; i < count; ++i)
+    mark->largest_timestamp = std::max(mark->largest_timestamp, log_.segments[i]->largest_timestamp());
+  if (done) done = co_await store(path_, *mark);
+  co_return done ? first : count;
 }
 
-Task<Result<Offset>> SegmentKeeper::copy_head() {
-  std::optional<KeptMark> mark;
-  if (!path_.empty()) mark = co_await read_kept_mark(log_.disk, path_);
-  if (!mark) co_return Errc::closed;
-  const auto first = log_.segments.first();
-  if (log_.log_start_offset <= std::max(first->base_offset(), mark->start)) co_return mark->end;
-  const auto last = co_await first->locate(log_.log_start_offset + -1);
-  if (!last) co_return last.error();
-  const auto file = co_await first->file();
-  if (!file) co_return file.error();
-  const Offset end = *last ? (*last)->header.last_offset() + 1 : log_.log_start_offset;
-  const std::uint64_t size = *last ? (*last)->position + (*last)->header.size_bytes : first->size_bytes();
-  auto done = co_await extend(*mark, first->base_offset(), first->base_offset());
-  if (done)
+Task<void> SegmentKeeper::give_up() {
+  static_cast<void>(co_await remove_kept_segments(log_.disk, path_));
+  auto mark = co_await read_kept_mark(log_.disk, path_);
+  if (!mark) co_return;
+  mark->remote.clear();
+  static_cast<void>(co_await store(path_, *mark));
+}
+
+Task<void> SegmentKeeper::note_size() {
+  auto mark = co_await read_kept_mark(log_.disk, path_);
+  if (mark) static_cast<void>(co_await store(path_, *mark));
+}
+
+Task<Result<void>> SegmentKeeper::copy_head(const std::string& path, KeptMark& mark) {
+  const Offset start = log_.log_start_offset;
+  if (start <= mark.start) co_return ok();
+  auto done = co_await continue_at(path, mark, std::min(start, log_.segments.first()->base_offset()));
+  for (std::size_t i = 0; done && i < log_.segments.size() && log_.segments[i]->base_offset() < start; ++i) {
+    const auto segment = log_.segments[i];
+    if (log_.end_offset_of(i) <= mark.start) continue;
+    const auto last = co_await segment->locate(start + -1);
+    if (!last) co_return last.error();
+    const auto file = co_await segment->file();
+    if (!file) co_return file.error();
+    const std::uint64_t size = *last ? (*last)->end_position() : segment->size_bytes();
     done = co_await copy_file_head(log_.disk, *file, size,
-                                   kept_file(path_, offset_file_name(first->base_offset(), kLogSuffix)));
-  mark->end = end;
-  if (done) done = co_await extend(*mark, end, end);
-  if (!done) co_return done.error();
-  co_return end;
+                                   kept_file(path, offset_file_name(segment->base_offset(), kLogSuffix)));
+    if (done) mark.end = *last ? (*last)->header.last_offset() + 1 : std::min(start, log_.end_offset_of(i));
+    mark.largest_timestamp = std::max(mark.largest_timestamp, segment->largest_timestamp());
+  }
+  co_return done;
+}
+
+Task<Result<void>> SegmentKeeper::complete(bool closes) {
+  std::vector<Uuid> ids = log_.config.former_kept_ids;
+  ids.push_back(id_);
+  for (; !ids.empty(); ids.pop_back()) {
+    const std::string path = path_of(ids.back());
+    std::optional<KeptMark> mark;
+    if (!path.empty()) mark = co_await read_kept_mark(log_.disk, path);
+    if (!mark) continue;
+    if (mark->is_closed) break;
+    const auto copied = co_await copy_head(path, *mark);
+    mark->is_closed = closes;
+    if (closes && !copied) mark->is_whole = false;
+    const auto stored = co_await store(path, *mark);
+    co_return copied ? stored : copied;
+  }
+  co_return ok();
 }
 
 }  // namespace muir::storage

@@ -1,5 +1,8 @@
 #pragma once
 
+#include <algorithm>
+#include <vector>
+
 #include "storage/log/stray_directories.h"
 #include "wire/base/uuid.h"
 
@@ -7,14 +10,37 @@ namespace muir::storage {
 
 struct LogState;
 
+struct OffsetRange {
+  Offset begin;
+  Offset end;
+
+  bool operator==(const OffsetRange&) const = default;
+};
+
 // A kept log is the remains of a deletion that can be undone.  Its file muir-remains has these numbers.
 struct KeptMark {
   Offset start{0};
   Offset high_watermark{0};
   Offset end{0};
   Epoch leader_epoch = kNoEpoch;
-  bool is_whole = true;  // False after a restart, which may have followed a power cut.
+  bool is_whole = true;    // False after a restart, which may have followed a power cut, and after a loss of files.
+  std::int64_t bytes = 0;  // Its segments have at least so many.
+
+  // The rest is only used for removed records.
+  std::int64_t largest_timestamp = 0;
+  bool is_closed = false;           // Later removals go elsewhere.
+  std::vector<OffsetRange> remote;  // These are only in the tiered store.  Sorted.
 };
+
+struct SegmentFiles {
+  std::optional<Offset> first;
+  std::int64_t bytes = 0;
+};
+
+// Kept logs leave a tenth of a disk free, or 20 GiB.
+inline std::int64_t free_bytes_min(std::int64_t total_bytes) {
+  return std::min(total_bytes / 10, std::int64_t{20} << 30);
+}
 
 std::string kept_log_path(const std::string& log_dir, std::string_view topic, PartitionId partition, const Uuid& id);
 // Returns whether a stray directory with this topic id is a kept log.
@@ -27,8 +53,14 @@ Task<Result<void>> write_kept_mark(Disk& disk, std::string directory, KeptMark m
 
 // A crash leaves nothing that passes for a whole log.
 Task<Result<void>> remove_kept_log(Disk& disk, std::string directory);
-// Leaves the mark, which then shows that records are missing.
-Task<Result<void>> remove_kept_segments(Disk& disk, std::string directory);
+// Removes the segments that begin below `end`.  Leaves the mark, which then shows that records are missing.
+Task<Result<void>> remove_kept_segments(Disk& disk, std::string directory, Offset end = Offset{INT64_MAX});
+Task<Result<SegmentFiles>> measure_segments(Disk& disk, std::string directory);
+
+// Returns the file in which batches from the tiered store are collected.
+std::string fetched_segment_path(const std::string& directory);
+// Makes that synced file a segment.  Fails with closed if the kept log no longer lacks the offsets.
+Task<Result<void>> add_fetched_segment(Disk& disk, std::string directory, OffsetRange offsets);
 
 // Moves the segments that a log removes to the kept log of LogConfig::kept_id.  Failures lose only kept records.
 // Its user holds the log's turn for changes.
@@ -36,19 +68,27 @@ class SegmentKeeper {
  public:
   explicit SegmentKeeper(LogState& log);
 
-  // Stores the log start before it rises, so that older records do not return.
+  // Stores the log start before it rises, so that older records do not return.  Those go to the former kept log.
   Task<void> note_start();
   // Prepares the removal of the first `count` segments, and returns how many of them are not to be kept.
   Task<std::size_t> prepare(std::size_t count);
-  // Copies the batches of the first segment that begin below the log start.  Returns the end of the kept log.
-  Task<Result<Offset>> copy_head();
+  // Removes what is kept, after a segment could not be moved.
+  Task<void> give_up();
+  // Stores the size of the kept log, after segments have been moved to path().
+  Task<void> note_size();
+  // Copies the batches that begin below the log start to the newest kept log, unless that is closed.
+  Task<Result<void>> complete(bool closes);
 
   const std::string& path() const { return path_; }
 
  private:
-  Task<Result<void>> extend(KeptMark mark, Offset from, Offset to);
+  std::string path_of(const Uuid& id) const;
+  Task<Result<void>> continue_at(const std::string& path, KeptMark& mark, Offset from);
+  Task<Result<void>> copy_head(const std::string& path, KeptMark& mark);
+  Task<Result<void>> store(const std::string& path, KeptMark& mark);
 
   LogState& log_;
+  const Uuid id_;
   const std::string path_;  // Empty if nothing is kept.
 };
 

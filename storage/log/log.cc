@@ -131,8 +131,12 @@ Task<Result<void>> Log::keep(std::string topic, bool is_whole) {
   const auto flush = co_await state_.flushes.turn();
   const std::string parent = parent_directory(state_.directory);
   const std::string target = kept_log_path(parent, topic, state_.name.partition, state_.topic_id.value_or(kZeroUuid));
-  const KeptMark mark{state_.log_start_offset, state_.high_watermark, state_.log_end_offset,
-                      leader_epochs().epoch_for_offset(state_.log_end_offset + -1).value_or(kNoEpoch), is_whole};
+  KeptMark mark{state_.log_start_offset, state_.high_watermark, state_.log_end_offset,
+                leader_epochs().epoch_for_offset(state_.log_end_offset + -1).value_or(kNoEpoch),
+                is_whole && state_.gaps.empty()};
+  if (done) done = co_await state_.write_inventory();
+  const auto files = co_await measure_segments(state_.disk, state_.directory);
+  if (files) mark.bytes = files->bytes;
   if (done) done = co_await write_kept_mark(state_.disk, state_.directory, mark);
   if (done) done = co_await remove_kept_log(state_.disk, target);
   if (done) done = co_await state_.disk.rename(state_.directory, target);

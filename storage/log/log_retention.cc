@@ -187,23 +187,31 @@ Task<Result<std::size_t>> LogRetention::remove_first(std::size_t count) {
       discarded = co_await state_.remove_companions(dropped->base_offset());
     } else {
       discarded = co_await state_.discard(dropped);
-      if (i >= first_kept) static_cast<void>(co_await remove_kept_segments(state_.disk, keeper.path()));
+      if (i >= first_kept) co_await keeper.give_up();
     }
     if (!discarded) co_return discarded.error();
   }
+  if (first_kept < count) co_await keeper.note_size();
   state_.epochs.truncate_from_start(state_.log_start_offset);
   const auto written = co_await state_.write_epochs();
   if (!written) co_return written.error();
   co_return count;
 }
 
-Task<Result<Offset>> LogRetention::complete_kept_log() {
+Task<Result<void>> LogRetention::complete_kept_log(bool closes) {
+  if (state_.config.kept_id.is_zero() && state_.config.former_kept_ids.empty()) co_return ok();
   const auto removed = co_await delete_old_segments(false);
   if (!removed) co_return removed.error();
   const auto turn = co_await state_.changes.turn();
   if (const auto may = state_.usable(); !may) co_return may.error();
   SegmentKeeper keeper(state_);
-  co_return co_await keeper.copy_head();
+  co_return co_await keeper.complete(closes);
+}
+
+Task<Result<void>> LogRetention::fill_kept_log(std::string directory, Offset begin, Offset end) {
+  const auto turn = co_await state_.changes.turn();
+  const OffsetRange offsets{begin, end};
+  co_return co_await add_fetched_segment(state_.disk, directory, offsets);
 }
 
 }  // namespace muir::storage

@@ -61,6 +61,8 @@ Offset log_start_by_retention(const RemoteSegments& segments, const LogHistory& 
 
 bool is_obsolete(const RemoteSegment& segment, const LogHistory& history, const ExpiryRules& rules, Offset log_start) {
   if (segment.id == rules.running_upload || rules.leader_epoch < segment.epochs.back().epoch) return false;
+  if (segment.state == RemoteState::copy_finished && rules.kept_start && *rules.kept_start <= segment.last_offset)
+    return false;
   if (segment.state == RemoteState::delete_started || segment.last_offset < log_start) return true;
   // Another broker may still finish this upload, so it goes only if no replica can come to depend on it.
   if (segment.state == RemoteState::copy_started) return segment.last_offset < rules.uploaded_end;

@@ -16,7 +16,8 @@ struct ExpiryRules {
   Epoch leader_epoch;
   Uuid running_upload;  // The zero id if there is none.
   std::int64_t now_ms = 0;
-  std::int64_t settled_ms = 0;  // A write that was given up by this event time can no longer reach the store.
+  std::int64_t settled_ms = 0;       // A write that was given up by this event time can no longer reach the store.
+  std::optional<Offset> kept_start;  // Finished segments with later records stay, also below the log start.
 };
 
 struct ExpiryPlan {

@@ -29,6 +29,13 @@ TEST_F(RemoteExpiry, CountsFinishedRecordsOfItsOwnHistoryOnce) {
   EXPECT_EQ(plan().log_start, Offset{20});
 }
 
+TEST_F(RemoteExpiry, RaisesTheLogStartButLeavesSegmentsThatAreKept) {
+  rules.retention_ms = 0;
+  rules.kept_start = Offset{20};
+  EXPECT_EQ(plan().deleted, std::vector{first});
+  EXPECT_EQ(plan().log_start, Offset{30});
+}
+
 TEST_F(RemoteExpiry, GoesByTheLargestTimestamp) {
   rules.retention_ms = std::numeric_limits<std::int64_t>::max();
   EXPECT_TRUE(plan().deleted.empty());

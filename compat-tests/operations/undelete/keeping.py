@@ -16,7 +16,8 @@ KEEPING = {"muir.undelete.retention.ms": "86400000", "log.retention.check.interv
 
 
 class Keeping(unittest.TestCase):
-    def start(self, size: int = 1, settings: dict[str, str] | None = None, tenant: tuple[str, ...] = (), is_tiered: bool = False) -> Side:
+    def start(self, size: int = 1, settings: dict[str, str] | None = None, tenant: tuple[str, ...] = (), is_tiered: bool = False,
+              controllers: int = 0) -> Side:
         """With `tenant`, the commands and requests are those of the tenant acme, which has these settings."""
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="undelete-")))
         keys = KEEPING | (settings or {})
@@ -29,7 +30,7 @@ class Keeping(unittest.TestCase):
             (self.folder / "store").mkdir()
             keys |= {"remote.log.storage.system.enable": "true", "muir.tiered.url": f"file://{self.folder}/store",
                      "remote.log.manager.task.interval.ms": "100"}
-        self.side = Side(self.folder / "nodes", "muir", size, keys, bool(tenant))
+        self.side = Side(self.folder / "nodes", "muir", size, keys, bool(tenant), controllers)
         self.enterContext(self.side.cluster)
         if tenant:
             self.side.muir("tenant", "create", "acme", *(f"--set={one}" for one in ("listeners=TENANT", *tenant)))

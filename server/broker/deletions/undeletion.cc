@@ -38,8 +38,10 @@ Task<void> survey_broker(Links& calls, NodeId broker, std::int64_t epoch, const 
 bool choose_logs(const DeletionNote::Partition& partition, std::vector<KeptLog>& logs) {
   const auto was_in_sync = [&](const KeptLog& log) { return contains(partition.in_sync, NodeId{log.broker}); };
   const auto is_complete = [&](const KeptLog& log) { return log.is_whole && was_in_sync(log); };
+  std::set<std::int32_t> brokers;
+  std::erase_if(logs, [&](const KeptLog& log) { return !brokers.insert(log.broker).second; });
   std::ranges::stable_sort(logs, std::greater(),
-                           [](const KeptLog& log) { return std::pair(log.leader_epoch, log.end); });
+                           [](const KeptLog& log) { return std::tuple(log.leader_epoch, log.end, !log.is_damaged); });
   if (std::ranges::any_of(logs, is_complete)) {
     std::erase_if(logs, std::not_fn(is_complete));
     return true;
@@ -48,19 +50,32 @@ bool choose_logs(const DeletionNote::Partition& partition, std::vector<KeptLog>&
                            ? logs.size() == partition.replicas.size()
                            : std::ranges::count_if(logs, was_in_sync) == std::ssize(partition.in_sync);
   logs.resize(std::min<std::size_t>(logs.size(), 1));
-  return has_all;
+  return has_all && (logs.empty() || !logs.front().is_damaged);
 }
 
-// The same for removed records.  A partition may have lost none.
+// The same for removed records.  A partition may have lost none.  Replicas with the same range return together, so that
+// they can repair each other.
 bool choose_records(const DeletionNote::Partition& partition, std::vector<KeptLog>& logs,
                     const std::set<NodeId>& responding) {
   if (logs.empty())
     return std::ranges::any_of(partition.in_sync, [&](NodeId node) { return responding.contains(node); });
 
-  std::ranges::stable_sort(logs, std::greater(),
-                           [](const KeptLog& log) { return std::tuple(log.end, -log.start, log.is_whole); });
-  logs.resize(1);
-  return logs.front().is_whole;
+  std::ranges::stable_sort(logs, std::greater(), [](const KeptLog& log) {
+    return std::tuple(log.end, -log.start, log.is_whole, log.aborted.has_value());
+  });
+  const KeptLog best = logs.front();
+  // A replica that has left may have older records than the ones that have come.
+  const bool has_all = std::ranges::none_of(
+      logs, [&](const KeptLog& log) { return log.is_whole && log.start < std::min(log.end, best.start); });
+  std::set<std::int32_t> brokers;
+  std::vector<KeptLog> same;
+  for (const KeptLog& log : logs) {
+    const bool is_same = log.is_whole && best.is_whole && log.start == best.start && log.end == best.end;
+    if ((same.empty() || (is_same && same.size() < partition.replicas.size())) && brokers.insert(log.broker).second)
+      same.push_back(log);
+  }
+  logs = std::move(same);
+  return best.is_whole && has_all;
 }
 
 // A controller of another release keeps no outcomes, and must not stop transactions.
@@ -83,20 +98,24 @@ Task<LinkResult<DeletionOutcome>> commit_deletion_change(Links& calls, DeletionC
 ReturnPlan plan_return(const DeletionNote& note, const std::vector<KeptLog>& logs, const std::set<NodeId>& responding) {
   constexpr std::size_t kNamedMax = 20;
   ReturnPlan plan{{.id = note.id}};
-  std::multimap<std::pair<std::int64_t, NodeId>, KeptLog> by_replica;
-  for (const KeptLog& log : logs) by_replica.emplace(std::pair(log.partition, NodeId{log.broker}), log);
+  std::map<std::int64_t, std::vector<KeptLog>> by_partition;
+  for (const KeptLog& log : logs) by_partition[log.partition].push_back(log);
   std::vector<std::int64_t> incomplete;
   bool lacks_broker = false;
   for (const DeletionNote::Partition& partition : note.partitions) {
     const std::int64_t index = std::ssize(plan.wanted.in_sync);
-    std::vector<KeptLog>& chosen = plan.wanted.in_sync.emplace_back();
-    for (const NodeId node : partition.replicas)
-      if (const auto found = by_replica.find({index, node}); found != by_replica.end()) chosen.push_back(found->second);
+    std::vector<KeptLog>& chosen = plan.wanted.in_sync.emplace_back(std::move(by_partition[index]));
+    const auto rank = [&](const KeptLog& log) { return std::ranges::find(partition.replicas, NodeId{log.broker}); };
+    std::ranges::stable_sort(chosen, {}, rank);
+    if (!note.is_of_records())
+      std::erase_if(chosen, [&](const KeptLog& log) { return rank(log) == partition.replicas.end(); });
+    const bool is_fetching = std::ranges::any_of(chosen, &KeptLog::is_fetching);
     const bool is_complete =
         note.is_of_records() ? choose_records(partition, chosen, responding) : choose_logs(partition, chosen);
     if (!chosen.empty()) plan.offset_count += chosen.front().end - chosen.front().start;
     if (is_complete) continue;
     incomplete.push_back(index);
+    plan.is_fetching |= is_fetching;
     lacks_broker |= !std::ranges::all_of(partition.replicas, [&](NodeId node) { return responding.contains(node); });
   }
   if (incomplete.empty()) return plan;

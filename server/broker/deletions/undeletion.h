@@ -15,7 +15,8 @@ Task<LinkResult<DeletionOutcome>> commit_deletion_change(Links& calls, DeletionC
 struct ReturnPlan {
   TopicReturn wanted;  // Without its name.
   std::int64_t offset_count = 0;
-  std::string problem;  // Names the partitions that may lack records.
+  std::string problem;       // Names the partitions that may lack records.
+  bool is_fetching = false;  // Some of those are still being copied from the tiered store.
 };
 
 // Pure.  `responding` are the brokers that have reported their logs.

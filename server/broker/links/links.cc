@@ -11,9 +11,10 @@
 #include "server/broker/tenants/tenant_store.h"
 #include "server/kraft/channel/node_services.h"
 #include "server/metadata/listener_view.h"
+#include "server/metadata/protections.h"
+#include "server/replica/partitions/kept_log_survey.h"
 #include "server/replica/partitions/remains_keeper.h"
 #include "server/replica/partitions/replica_manager.h"
-#include "server/replica/partitions/returned_replicas.h"
 
 namespace muir::server {
 namespace {
@@ -21,7 +22,9 @@ namespace {
 constexpr std::chrono::seconds kLinkChangeTimeout{10};
 constexpr std::chrono::seconds kLinkCatchUpTimeout{10};
 constexpr std::chrono::milliseconds kLinkRetryInterval{50};
-constexpr std::size_t kCallsToOneBrokerMax = 1'200;  // Each proxy has a poll that waits at the driver.
+constexpr std::chrono::seconds kFetchWaitMax{10};  // For removed records that are copied from the tiered store.
+constexpr std::chrono::seconds kDefaultsReportInterval{30};  // Controllers of other releases do not store them.
+constexpr std::size_t kCallsToOneBrokerMax = 1'200;          // Each proxy has a poll that waits at the driver.
 
 bool needs_newest_level(const LinkChange& change) {
   const LinkRecord changed{.settings = change.settings.value_or(ConfigMap())};
@@ -38,7 +41,10 @@ LinkReply read_salt(const MetadataImage& image, const LinkCall& call) {
 }  // namespace
 
 Links::Links(const Services& services, NodeDialer dialer)
-    : services_(services), publisher_(services.get<NodeServices>().publisher), dialer_(std::move(dialer)) {
+    : services_(services),
+      publisher_(services.get<NodeServices>().publisher),
+      dialer_(std::move(dialer)),
+      file_defaults_(defaults_of_file(services.config)) {
   copiers_ = std::make_unique<LinkCopiers>(*this);
   imports_ = std::make_unique<ImportServer>(*this);
   drivers_ = std::make_unique<LinkDrivers>(*this);
@@ -77,9 +83,33 @@ Task<void> Links::close() {
 
 Task<void> Links::apply(MetadataImagePtr image, const MetadataChanges& changes) {
   if (concerns_links(changes)) broker().producer_ids.skip_to(producer_id_floor(*image));
+  if (!calls_.is_stopped() && next_report_ <= shard().clock().now() && has_unreported_defaults(*image)) {
+    next_report_ = shard().clock().now() + kDefaultsReportInterval;
+    tasks_.spawn("report the defaults of the file", send_defaults());
+  }
   if (calls_.is_stopped() || !has_links(*image)) co_return;
   co_await copiers_->apply(image, changes);
   tasks_.spawn("metadata for links", announce(image->last_offset.value + 1));
+}
+
+bool Links::has_unreported_defaults(const MetadataImage& image) const {
+  const DynamicConfigs& stored = image.configs.of(file_defaults_resource(config().node_id));
+  return stored != file_defaults_ && (!stored.empty() || keeps_deletions_ || has_protections(image));
+}
+
+Task<void> Links::report_defaults() {
+  if (has_unreported_defaults(*image())) co_await send_defaults();
+}
+
+Task<void> Links::send_defaults() {
+  DeletionChange change;
+  change.user = fmt::format("the file of broker {}", config().node_id.value);
+  change.broker = config().node_id.value;
+  change.file_defaults.insert(file_defaults_.begin(), file_defaults_.end());
+  const Instant deadline = shard().clock().now() + kLinkChangeTimeout;
+  LinkCall call = deletion_call(kDeletionChangeVerb, change);
+  auto asked = calls_.run(shard().tasks(), ask_controller(std::move(call), deadline), deadline, "The controller");
+  static_cast<void>(co_await asked);  // apply() repeats it.
 }
 
 // A fenced broker may hang, and another one has taken over its work.
@@ -124,6 +154,8 @@ Task<LinkReply> Links::serve(LinkCall call) {
 Task<LinkReply> Links::survey_kept_logs(LinkCall call) {
   const auto query = from_link_json<KeptLogsQuery>(call.body);
   if (!query) co_return query.error();
+  co_await report_defaults();  // The command that adds a protection waits for this call.
+  const Instant deadline = shard().clock().now() + kFetchWaitMax;
   std::vector<KeptLog> all;
   for (const Uuid& id : query->ids) {
     const auto note = find_deletion(*image(), id);
@@ -131,7 +163,8 @@ Task<LinkReply> Links::survey_kept_logs(LinkCall call) {
     bool stays = note.has_value();
     if (stays && query->prepares) stays = co_await broker().replica_manager.remains().hold(id);
     if (!stays) continue;
-    auto found = co_await find_kept_logs(broker().replicas, broker().logs, pool(), *note, query->prepares);
+    KeptLogSurvey survey(broker().replicas, broker().logs, pool(), broker().replica_manager.remains().store, *note);
+    auto found = co_await survey.run(query->prepares, deadline);
     std::ranges::move(found, std::back_inserter(all));
   }
   co_return to_link_json(all);

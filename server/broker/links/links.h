@@ -35,6 +35,9 @@ class Links final : public LinkContext, public MetadataSubscriber {
   // Waits until image() has the records below `metadata_end`.
   Task<LinkResult<>> catch_up(std::int64_t metadata_end, Instant deadline);
 
+  // Tells the controller the retention of this broker's file, if protections or notes depend on it.
+  Task<void> report_defaults();
+
   // Returns the links that this broker drives, without their topics.
   std::vector<LinkStatus> statuses() const;
 
@@ -54,6 +57,8 @@ class Links final : public LinkContext, public MetadataSubscriber {
 
  private:
   Task<LinkReply> survey_kept_logs(LinkCall call);
+  bool has_unreported_defaults(const MetadataImage& image) const;
+  Task<void> send_defaults();
   Task<void> announce(std::int64_t metadata_end);
   Task<LinkResult<LinkChangeOutcome>> decide(const LinkChange& change);
   Task<LinkReply> ask_controller(LinkCall call, Instant deadline);
@@ -62,6 +67,9 @@ class Links final : public LinkContext, public MetadataSubscriber {
   const Services& services_;
   MetadataPublisher& publisher_;
   const NodeDialer dialer_;
+  const DynamicConfigs file_defaults_;
+  const bool keeps_deletions_ = services_.config.number("muir.undelete.retention.ms") > 0;
+  Instant next_report_;
   std::map<NodeId, NodeClientPool> connections_;
   TimedCalls calls_;
   TaskGroup tasks_;

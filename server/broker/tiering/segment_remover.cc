@@ -62,7 +62,8 @@ storage::ExpiryPlan SegmentRemover::plan_for(const TieredReplica& replica, const
                                .leader_epoch = view.leader_epoch,
                                .running_upload = replica.running_upload,
                                .now_ms = context_.wall_ms(),
-                               .settled_ms = metadata_.settled_ms()});
+                               .settled_ms = metadata_.settled_ms(),
+                               .kept_start = replica.kept_start});
 }
 
 SegmentRemover::Segments SegmentRemover::find_all(const storage::RemotePartition& partition,

@@ -1,5 +1,6 @@
 #include "server/broker/tiering/tiered_replica.h"
 
+#include "server/metadata/deletions.h"
 #include "storage/log/log_encryption.h"
 #include "storage/tiering/remote_expiry.h"
 
@@ -44,6 +45,31 @@ ReplicaView ReplicaView::of(const Partition& partition) {
           .is_leader = partition.state().is_leader(),
           .log = &log,
           .truncations = log.tiering().truncations()};
+}
+
+// The log start from before the oldest note is unknown after a restart.  All segments then stay until that note ends.
+void TieredReplica::follow_removals(const TieringContext& context, const ReplicaView& view) {
+  constexpr std::int64_t kClockSkewMsMax = 60'000;
+  const MetadataImage& image = context.image();
+  std::optional<std::int64_t> oldest_ms;
+  const TopicImage* const topic = image.topics.find(partition.topic_id);
+  for (const std::string& name : {partition.topic, topic == nullptr ? partition.topic : topic->name.name}) {
+    for (const DeletionEntry& entry : deletions_of(image, name)) {
+      const auto note = entry.is_of_records ? find_deletion(image, entry.id) : std::nullopt;
+      if (note && note->source_id == partition.topic_id && !note->has_returned)
+        oldest_ms = std::min(oldest_ms.value_or(note->time_ms), note->time_ms);
+    }
+  }
+  // The partitions get a note before the image is published.
+  if (!oldest_ms && !view.config.kept_id.is_zero()) oldest_ms = context.wall_ms();
+  if (log_starts.empty() || (log_starts.rbegin()->second < view.history.log_start &&
+                             log_starts.rbegin()->first + kClockSkewMsMax <= context.wall_ms()))
+    log_starts.emplace(context.wall_ms(), view.history.log_start);
+  const auto later = log_starts.upper_bound(oldest_ms.value_or(context.wall_ms()) - kClockSkewMsMax);
+  const bool is_known = later != log_starts.begin();
+  if (is_known) log_starts.erase(log_starts.begin(), std::prev(later));
+  kept_start.reset();
+  if (oldest_ms) kept_start = is_known ? log_starts.begin()->second : Offset{0};
 }
 
 Task<std::optional<ReplicaView>> TieredReplica::update(TieringContext& context, const RemoteMetadata& metadata,

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 
@@ -41,6 +42,9 @@ struct TieredReplica {
   // metadata is not available.  Counting the remote bytes visits every segment.
   Task<std::optional<ReplicaView>> update(TieringContext& context, const RemoteMetadata& metadata, bool counts_bytes);
 
+  // Updates `kept_start`.  Called in each round.
+  void follow_removals(const TieringContext& context, const ReplicaView& view);
+
   const storage::RemotePartition partition;
   std::atomic<bool> is_leader{false};  // An upload is cancelled without it.
   bool is_updating = false;
@@ -51,6 +55,9 @@ struct TieredReplica {
   bool repeats_upload = false;  // The last one has failed.  Its tenant has paid for that one.
   Uuid running_upload;
   TieringLevels levels;
+  // Records from here on may have been removed under a note, so their segments stay.  Nothing if there is no note.
+  std::optional<Offset> kept_start;
+  std::map<std::int64_t, Offset> log_starts;  // By the time at which this broker first saw them.
 };
 
 }  // namespace muir::server

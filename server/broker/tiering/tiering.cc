@@ -146,6 +146,7 @@ Task<void> Tiering::tend(ReplicaPtr replica, Instant began) {
   replica->is_updating = false;
   if (!is_read || !view || context_.is_stopping) co_return;
   report_gap(*replica, *view);
+  replica->follow_removals(context_, *view);
   if (view->seen_end < view->freeable_end && !replica->is_freeing)
     context_.tasks.spawn("free local segments", watch_.free_segments(replica, *view));
   if (!view->next_upload_bytes || !context_.is_owner)
@@ -167,6 +168,11 @@ void Tiering::report_gap(const TieredReplica& replica, const ReplicaView& view) 
   } else if (!replica.lacks_objects || view.freeable_end <= view.seen_end) {
     troubles().clear(Job::tiered_gap, subject_of(view.partition));
   }
+}
+
+KeptStore Tiering::kept_store(storage::Disk& disk) {
+  return {this,
+          [this, &disk](KeptFetch fetch, Instant deadline) { return kept_.fetch(disk, std::move(fetch), deadline); }};
 }
 
 TieringFigures Tiering::figures() const {

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "server/broker/tiering/follower_rebuilder.h"
+#include "server/broker/tiering/kept_fetcher.h"
 #include "server/broker/tiering/orphan_sweeper.h"
 #include "server/broker/tiering/remote_fetches.h"
 #include "server/broker/tiering/segment_uploader.h"
@@ -30,6 +31,7 @@ class Tiering final : public RemoteLogs, public MetadataSubscriber {
   void stop();
 
   TieringFigures figures() const;
+  KeptStore kept_store(storage::Disk& disk);
   SharedKeys* shared_keys() const { return context_.broker.shared_keys; }
 
   Task<Result<RemoteRead>> read(Partition& partition, PartitionFetch fetch, Offset upper_bound,
@@ -53,6 +55,7 @@ class Tiering final : public RemoteLogs, public MetadataSubscriber {
   SegmentUploader uploader_{context_, metadata_, remover_};
   OrphanSweeper sweeper_{context_, metadata_, remover_};
   RemoteFetches fetches_{context_, metadata_};
+  KeptFetcher kept_{context_, metadata_};
   FollowerRebuilder rebuilder_;
   StoreWatch watch_{context_, metadata_};
   StateUploader state_;

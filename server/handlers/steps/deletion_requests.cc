@@ -249,9 +249,19 @@ class DeletionRequest {
     if (!problem.empty()) problems_ += fmt::format(" {}: {}.", shown(note.topic), problem);
   }
 
+  // A move of a replica begins a new note, under which nothing may have been removed.  One note remains.
+  Task<void> drop_empty_notes() {
+    co_await survey(false);
+    for (std::size_t i = notes_.size(); i-- > 0 && notes_.size() > 1;)
+      if (notes_[i].is_of_records() && plans_[i].offset_count == 0 && plans_[i].problem.empty())
+        notes_.erase(notes_.begin() + static_cast<std::ptrdiff_t>(i));
+  }
+
   Task<LinkReply> undelete(std::int64_t began_ms) {
     if (!older_broker().empty()) co_return LinkError{older_broker(), true};
-    if (notes_.size() > 1 && (query_.since_ms < 0 || !query_.new_name.empty()))
+    const bool needs_one = query_.since_ms < 0 || !query_.new_name.empty();
+    if (notes_.size() > 1 && needs_one) co_await drop_empty_notes();
+    if (notes_.size() > 1 && needs_one)
       co_return LinkError{
           fmt::format("{} deletions match. Choose one with --id: see `muir topic deleted`.", notes_.size()), true};
     const auto tenant = ctx_.session().tenant;
@@ -269,6 +279,10 @@ class DeletionRequest {
     }
     if (!problems_.empty()) co_return LinkError{"Nothing was undeleted." + problems_, true};
     co_await survey(true);
+    if (std::ranges::any_of(plans_, &ReturnPlan::is_fetching))
+      co_return LinkError{
+          "Nothing was undeleted yet. The brokers are copying records from the tiered store. Repeat the command.",
+          true};
     DeletionChange change{.prepared_ms = began_ms};
     json::array rows;
     for (std::size_t i = 0; i < notes_.size(); ++i) {

@@ -12,6 +12,7 @@
 #include "server/kraft/controller/deletion_notes.h"
 #include "server/kraft/controller/link_control.h"
 #include "server/kraft/controller/link_rules.h"
+#include "server/kraft/controller/retention_changes.h"
 #include "server/kraft/controller/system_topic_rules.h"
 #include "server/metadata/links/deletion_calls.h"
 
@@ -95,7 +96,7 @@ Decision<Response> decide(const DecideContext& context, const Request& request, 
     if (!seen.insert(added).second && added.type != ConfigResourceType::UNKNOWN) twice.insert(added);
   }
   RecordBatch records, notes = RecordBatch::unlimited();
-  std::set<Uuid> noted;
+  RetentionChanges retention(context);
   std::vector<ConfigChange> changes;
   std::set<ConfigResource> told;  // A resource that occurs twice is answered once.
   for (const auto& item : items) {
@@ -106,7 +107,7 @@ Decision<Response> decide(const DecideContext& context, const Request& request, 
       auto outcome = change(context, item);
       error = outcome.error.failed() ? outcome.error : problem_with_linked_configs(context.image(), outcome.change);
       if (!error.failed()) error = problem_with_system_configs(context.image(), outcome.change);
-      if (!error.failed()) error = note_lower_retention(context, outcome.change, noted, notes);
+      if (!error.failed()) error = retention.admit(outcome.change);
       if (!error.failed()) changes.push_back(std::move(outcome.change));
     }
     auto& result = decision.response.responses.emplace_back();
@@ -115,6 +116,7 @@ Decision<Response> decide(const DecideContext& context, const Request& request, 
     result.resource_type = item.type_id;
     result.resource_name = decision.texts.keep(item.resource.name);
   }
+  retention.write_notes(context.request.sender().name, notes);
   for (const auto& made : changes) write_config_records(made, records);
   for (const auto& made : changes) write_clear_elr_records(context, made, records);
   if (const ApiError problem = problem_with_notes(notes, records); problem.failed()) {

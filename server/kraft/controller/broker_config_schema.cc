@@ -7,6 +7,7 @@
 #include "server/config/group_config.h"
 #include "server/config/key_table.h"
 #include "server/config/topic_config.h"
+#include "server/config/topic_values.h"
 #include "server/metadata/topic_rules.h"
 
 namespace muir::server {
@@ -98,12 +99,7 @@ std::string BrokerConfigSchema::effective_topic_config(std::string_view key, con
                                                        const DynamicConfigs& cluster) const {
   const auto own = topic.find(key);
   if (own != topic.end()) return own->second;
-  const auto& broker = layered(node, cluster);
-  for (const auto& synonym : synonyms_of_topic_key(key)) {
-    if (synonym.factor != 1) continue;
-    auto value = broker.value(synonym.broker_key);
-    if (value) return std::move(*value);
-  }
+  if (auto value = inherited_topic_value(key, layered(node, cluster))) return std::move(*value);
   return default_value(ConfigResourceType::TOPIC, key).value_or("");
 }
 

@@ -55,6 +55,13 @@ TEST_F(BrokerConfigSchemaTest, DescribesEveryKeyOfANewTopic) {
   EXPECT_EQ(find("min.insync.replicas").source, 3);
 }
 
+TEST_F(BrokerConfigSchemaTest, ConvertsTheUnitOfASynonym) {
+  ConfigMap file = BrokerConfig::embedded_default();
+  file["log.retention.hours"] = "2";
+  EXPECT_EQ(BrokerConfigSchema(*BrokerConfig::load(file)).effective_topic_config("retention.ms", {}, {}, {}),
+            "7200000");
+}
+
 TEST_F(BrokerConfigSchemaTest, FindsASingleSettingWhereverItComesFrom) {
   EXPECT_EQ(schema.effective_topic_config("min.insync.replicas", {}, {}, {}), "1");
   EXPECT_EQ(schema.effective_topic_config("min.insync.replicas", {}, {}, {{"min.insync.replicas", "2"}}), "2");

@@ -19,6 +19,7 @@
 #include "server/kraft/controller/partition_reassignments.h"
 #include "server/kraft/controller/producer_ids.h"
 #include "server/kraft/controller/replica_directories.h"
+#include "server/kraft/controller/retention_changes.h"
 #include "server/kraft/controller/update_features.h"
 #include "wire/base/check.h"
 #include "wire/schema/no_op_record.h"
@@ -285,7 +286,11 @@ Housekeeping Controller::elect_unclean_leaders(const ControllerRequest& context)
 
 Housekeeping Controller::sweep_deletions(const ControllerRequest& context) {
   RecordBatch records = RecordBatch::unlimited();
-  const bool has_more = remove_old_notes(context_for(context), records);
+  // Each step reads the image, so only one of them may write.
+  const DecideContext deciding = context_for(context);
+  for (const auto step : {&remove_old_notes, &continue_notes_of_defaults, &renew_notes_of_moved_topics})
+    if (records.empty()) step(deciding, records);
+  const bool has_more = !records.empty();
   return {.records = records.take(), .has_more = has_more};
 }
 

@@ -5,6 +5,7 @@
 #include "server/kraft/controller/deletion_notes.h"
 #include "server/kraft/controller/link_edit.h"
 #include "server/kraft/controller/link_rules.h"
+#include "server/kraft/controller/retention_changes.h"
 #include "server/metadata/links/deletion_calls.h"
 #include "server/metadata/protections.h"
 #include "server/metadata/topic_rules.h"
@@ -63,6 +64,17 @@ LinkResult<PartitionRegistration> returned_partition(const DecideContext& contex
   return partition;
 }
 
+// Removed records may be on brokers that have got the partition later.  They replace replicas without the records.
+void add_holders(const std::vector<KeptLog>& logs, Replicas& replicas) {
+  const auto is_empty = [&](NodeId node) {
+    return std::ranges::find(logs, node.value, &KeptLog::broker) == logs.end();
+  };
+  for (const KeptLog& log : logs) {
+    const auto replaced = std::ranges::find_if(replicas, is_empty);
+    if (!contains(replicas, NodeId{log.broker}) && replaced != replicas.end()) *replaced = NodeId{log.broker};
+  }
+}
+
 LinkResult<> write_return(const DecideContext& context, const TopicReturn& wanted, RecordBatch& records) {
   const MetadataImage& image = context.image();
   auto note = find_deletion(image, wanted.id);
@@ -73,6 +85,9 @@ LinkResult<> write_return(const DecideContext& context, const TopicReturn& wante
   if (context.state.colliding_names.find(unify_collision_chars(wanted.name)) != nullptr)
     return LinkError{fmt::format("The name {} collides with another topic. Choose one with --as.", wanted.name), true};
   continue_note(context, *note, records);
+  // The retention may have been raised before the records were removed.
+  if (const TopicImage* const source = image.topics.find(note->source_id))
+    note->set_former_retention(RetentionSettings(context).highest(*source).at_least(note->former_retention()));
   records.add(wire::TopicRecord{.name = wanted.name, .topic_id = wanted.id});
   write_link_configs(image, {ConfigResourceType::TOPIC, wanted.name}, std::exchange(note->settings, {}), records);
   for (const auto& logs : wanted.in_sync)
@@ -82,6 +97,7 @@ LinkResult<> write_return(const DecideContext& context, const TopicReturn& wante
   for (std::size_t i = 0; i < wanted.in_sync.size(); ++i) {
     const PartitionId index{static_cast<std::int32_t>(i)};
     const std::vector<KeptLog>& logs = wanted.in_sync[i];
+    if (note->is_of_records()) add_holders(logs, note->partitions[i].replicas);
     auto partition = returned_partition(context, note->partitions[i].replicas, logs);
     if (!partition) return partition.error();
     partition->leader_epoch = Epoch{static_cast<std::int32_t>(note->leader_epoch)};
@@ -96,9 +112,19 @@ LinkResult<> write_return(const DecideContext& context, const TopicReturn& wante
     origin.emplace("name", note->topic);
   write_link_configs(image, origin_resource(wanted.id), origin, records);
   note->has_returned = true;
+  note->directories.clear();
   note->until_ms = std::max(note->until_ms, context.request.wall_ms + kReturnedNoteMsMin);
   write_note(image, *note, records);
   return {};
+}
+
+void write_file_defaults(const DecideContext& context, const DeletionChange& change, RecordBatch& records) {
+  const NodeId broker{change.broker};
+  const DynamicConfigs defaults(change.file_defaults.begin(), change.file_defaults.end());
+  RetentionChanges retention(context);
+  retention.admit_file(broker, defaults);
+  retention.write_notes(change.user, records);
+  write_link_configs(context.image(), file_defaults_resource(broker), defaults, records);
 }
 
 LinkResult<> write_deletion_change(const DecideContext& context, const DeletionChange& change, RecordBatch& records) {
@@ -114,9 +140,11 @@ LinkResult<> write_deletion_change(const DecideContext& context, const DeletionC
       return LinkError{fmt::format("Two names collide at {}. Undelete one of them with --as.", one.name), true};
     if (auto written = write_return(context, one, records); !written) return written;
   }
+  const RetentionSettings settings(context);
   for (const Uuid& id : change.losing_records)
     if (const TopicImage* const topic = image.topics.find(id))
-      note_deleted_records(context, *topic, change.user, records);
+      note_deleted_records(context, *topic, settings.highest(*topic), change.user, records);
+  if (!change.file_defaults.empty()) write_file_defaults(context, change, records);
   for (const Uuid& id : change.purged)
     if (image.topics.find(id) == nullptr) remove_note(image, id, records);
   for (const Uuid& id : change.ended) {

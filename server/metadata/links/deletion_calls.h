@@ -48,9 +48,12 @@ struct KeptLog {
   std::int32_t leader_epoch = -1;
   bool is_whole = false;                          // No crash and no lack of space can have taken records.
   std::optional<std::set<std::int64_t>> aborted;  // See DeletionNote::Cut.  Not set if it is unknown.
+  bool is_damaged = false;                        // Files are missing or shortened.
+  bool is_fetching = false;                       // Records are still being copied from the tiered store.
 };
 BOOST_DESCRIBE_STRUCT(KeptLog, (),
-                      (id, partition, broker, broker_epoch, directory, start, end, leader_epoch, is_whole, aborted))
+                      (id, partition, broker, broker_epoch, directory, start, end, leader_epoch, is_whole, aborted,
+                       is_damaged, is_fetching))
 
 struct TopicReturn {
   Uuid id;
@@ -71,10 +74,12 @@ struct DeletionChange {
   bool is_commit = false;
   std::map<std::string, bool> protections;  // False removes a pattern.
   bool is_of_tenant = false;
+  std::int32_t broker = -1;  // It reports the defaults of its file: see server/metadata/retention.h.
+  std::map<std::string, std::string> file_defaults;
 };
 BOOST_DESCRIBE_STRUCT(DeletionChange, (),
                       (user, losing_records, purged, returns, prepared_ms, ended, producer_id, is_commit, protections,
-                       is_of_tenant))
+                       is_of_tenant, broker, file_defaults))
 
 struct DeletionOutcome {
   std::int64_t metadata_end = 0;

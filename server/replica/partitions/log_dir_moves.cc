@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/replica/partitions/returned_replicas.h"
 #include "server/runtime/log.h"
 #include "server/runtime/metrics/shard_metrics.h"
 #include "storage/log/file_names.h"
@@ -230,6 +231,7 @@ Task<Result<void>> LogDirMoves::swap(PartitionPtr partition, FuturePtr future) {
   log_info("Moved replica to another log directory", field("partition", id.to_string()),
            field("from", (*old)->directory()), field("to", partition->log().directory()));
 
+  co_await complete_kept_log(id, **old, true);
   const auto delay = milliseconds((*old)->config().file_delete_delay_ms);
   const auto renamed = co_await (*old)->mark_deleted();
   const std::string target = renamed ? *renamed : "";

@@ -5,6 +5,18 @@
 #include "storage/log/kept_logs.h"
 
 namespace muir::server {
+namespace {
+
+// Removed records have no file of epochs that would confirm their start.  Blocks.
+Result<void> settle_restored_log(storage::Log& log, Offset start, Offset high_watermark) {
+  log.set_high_watermark(high_watermark);
+  const auto raised = log.retention().increment_log_start_offset(std::min(start, log.high_watermark())).run_inline();
+  if (!raised) return raised.error();
+  // After a crash, a gap above the recovery point would end the log.
+  return log.gaps().first() ? log.flusher().flush().run_inline() : ok();
+}
+
+}  // namespace
 
 void LogManager::keep_loaded(const std::function<std::string(const Uuid&, const std::string&)>& kept_as) {
   for (auto* const logs : {&loaded_, &futures_}) {
@@ -27,35 +39,46 @@ void LogManager::keep_loaded(const std::function<std::string(const Uuid&, const 
 
 // After a failure the log is kept again, so that the next attempt finds it.
 Task<Result<std::optional<OpenedLog>>> LogManager::restore(Pool& pool, TopicIdPartition id, std::string topic,
-                                                           storage::LogConfig config) {
-  for (Managed& managed : dirs_) {
-    if (!managed.open) continue;
-    const std::string path = storage::kept_log_path(managed.dir.path, topic, id.key.partition, id.key.topic_id);
+                                                           Uuid directory, storage::LogConfig config,
+                                                           bool is_replicated) {
+  std::vector<Managed*> places;
+  for (Managed& managed : dirs_) places.insert(managed.dir.id == directory ? places.begin() : places.end(), &managed);
+  for (Managed* const managed : places) {
+    if (!managed->open) continue;
+    const std::string path = storage::kept_log_path(managed->dir.path, topic, id.key.partition, id.key.topic_id);
     const auto read = [&] { return storage::read_kept_mark(disk_, path).run_inline(); };
     const auto mark = co_await pool.run(read);
     if (!mark) continue;
-    const auto forgotten = co_await forget_former_log(managed, id);
+    const auto forgotten = co_await forget_former_log(*managed, id);
     if (!forgotten) co_return forgotten.error();
     const std::string live =
-        managed.dir.path + "/" + storage::partition_directory_name(id.topic.name, id.key.partition);
+        managed->dir.path + "/" + storage::partition_directory_name(id.topic.name, id.key.partition);
+    // Records that are still in the store leave a gap, which could hide the marker of an aborted transaction.
+    const Offset start = mark->remote.empty() ? mark->start : mark->remote.back().end;
     const auto open = [&]() -> Result<std::unique_ptr<storage::Log>> {
-      auto done = disk_.rename(path, live).get();
-      if (done) done = disk_.sync_directory(managed.dir.path).get();
+      auto done = mark->remote.empty() ? ok() : storage::remove_kept_segments(disk_, path, start).run_inline();
+      if (done) done = disk_.rename(path, live).get();
+      if (done) done = disk_.sync_directory(managed->dir.path).get();
       if (!done) return done.error();
       auto log = open_log({.directory = live,
                            .config = config,
                            .topic_id = id.key.topic_id,
                            .recovery_point = mark->end,
-                           .log_start_offset = mark->start,
-                           .keeps_synced_records = true},
+                           .log_start_offset = start,
+                           .has_other_copy = is_replicated,
+                           .finds_gaps = is_replicated,
+                           .keeps_synced_records = true,
+                           .high_watermark = mark->high_watermark},
                           id.topic.name);
+      if (log) done = settle_restored_log(**log, start, mark->high_watermark);
+      if (log && !done) log = done.error();
       done =
           log ? disk_.remove(fmt::format("{}/{}", live, storage::kRemainsFile)).get() : disk_.rename(live, path).get();
       return log;
     };
     auto log = co_await pool.run(open);
     if (!log) co_return log.error();
-    ++managed.partitions;
+    ++managed->partitions;
     co_return std::optional(OpenedLog{std::move(*log), mark->high_watermark});
   }
   co_return std::optional<OpenedLog>();

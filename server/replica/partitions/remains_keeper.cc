@@ -25,10 +25,9 @@ constexpr std::int64_t kKeptLogBytes = 32 << 10;  // Counts for the directory an
 // Returns how many of `kept_bytes` may stay, so that a tenth of the disk, or 20 GiB, is free.  Removing less than a
 // tenth of the free space would not help a disk.  Blocks.
 std::int64_t room_for_kept_logs(const std::string& log_dir, std::int64_t kept_bytes) {
-  constexpr std::int64_t kFreeBytesMax = std::int64_t{20} << 30;
   const auto space = storage::file_system_space(log_dir);
   if (!space) return kept_bytes;
-  const std::int64_t missing = std::min(space->total_bytes / 10, kFreeBytesMax) - space->usable_bytes;
+  const std::int64_t missing = storage::free_bytes_min(space->total_bytes) - space->usable_bytes;
   return std::max(kept_bytes - missing, space->usable_bytes / 10);
 }
 
@@ -252,8 +251,8 @@ Task<void> RemainsKeeper::make_room(std::vector<Entry>& entries, std::int64_t by
       continue;
     }
     const auto remove = [&] {
-      return (entry.is_of_records ? storage::remove_kept_segments : storage::remove_kept_log)(logs_.disk(), entry.path)
-          .run_inline();
+      if (entry.is_of_records) return storage::remove_kept_segments(logs_.disk(), entry.path).run_inline();
+      return storage::remove_kept_log(logs_.disk(), entry.path).run_inline();
     };
     const auto removed = co_await pool_.run(remove);
     static thread_local LogRateLimiter limiter;

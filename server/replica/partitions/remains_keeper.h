@@ -6,6 +6,7 @@
 
 #include "server/config/broker_config.h"
 #include "server/metadata/metadata_image.h"
+#include "server/replica/partitions/kept_log_survey.h"
 #include "server/replica/partitions/log_manager.h"
 #include "server/replica/partitions/partition.h"
 
@@ -34,6 +35,7 @@ class RemainsKeeper {
 
   // Returns how much may be kept of the tenant with this prefix.  May be empty.
   std::function<std::optional<std::int64_t>(std::string_view prefix)> limit_of_tenant;
+  KeptStore store;
 
  private:
   struct Entry {

@@ -1,6 +1,7 @@
 #include "server/replica/partitions/replica_change.h"
 
 #include "server/replica/partitions/future_replica.h"
+#include "server/replica/partitions/returned_replicas.h"
 #include "server/replica/partitions/storage_wait.h"
 #include "server/runtime/log.h"
 
@@ -16,6 +17,8 @@ Task<DeletedLog> delete_future(std::shared_ptr<FutureReplica> future) {
 
 Task<DeletedLog> delete_replica(std::shared_ptr<Partition> partition, ReplicaErrc why, std::string kept_as) {
   partition->stop(why);
+  const auto log = partition->shared_log();
+  co_await complete_kept_log(partition->id(), *log, kept_as.empty());
   DeletedLog deleted{partition->log().directory(), "", partition->log().config().file_delete_delay_ms};
   const auto renamed = co_await partition->delete_log(std::move(kept_as));
   if (renamed) {

@@ -53,6 +53,7 @@ storage::LogConfig log_config_in(const MetadataImage& image, const TopicImage* t
   storage::LogConfig log = log_config_of(config, broker);
   log.is_copy = topic != nullptr && find_copy(image, topic->id).has_value();
   log.is_closed = topic != nullptr && is_marked(image, topic->id, TopicMark::closed);
+  if (topic != nullptr) add_former_defaults(image, *topic, broker.node_id, log);
   if (topic != nullptr) add_deletion_settings(image, topic->id, log);
   const bool is_in_drill = topic != nullptr && is_marked(image, topic->id, TopicMark::drill);
   if (log.is_copy || is_in_drill) log.retention_bytes = log.retention_ms = -1;
@@ -179,7 +180,10 @@ Task<Result<void>> ReplicaManager::load(MetadataImagePtr image) {
   };
   plan.is_replicated = [&](const PartitionKey& key) {
     const auto* registration = image->topics.find(key.topic_id, key.partition);
-    return registration != nullptr && registration->replicas.size() > 1;
+    if (registration != nullptr) return registration->replicas.size() > 1;
+    const auto note = find_deletion(*image, key.topic_id);
+    return note && key.partition.value < std::ssize(note->partitions) &&
+           note->partitions[static_cast<std::size_t>(key.partition.value)].replicas.size() > 1;
   };
   plan.topic_id_of = [&](const std::string& name) {
     const TopicImage* const topic = image->topics.find(StoredTopicView(name));
@@ -297,7 +301,9 @@ void ReplicaManager::plan_topic(const MetadataImage& before, const MetadataImage
 Task<void> ReplicaManager::open_log(ReplicaChange& change) {
   change.log = logs_.take(change.id.key);
   if (!change.log && change.note) {
-    auto restored = co_await logs_.restore(pool_, change.id, change.note->topic, change.config);
+    const auto& copies = change.note->is_of_records() ? change.registration.isr : change.registration.replicas;
+    auto restored = co_await logs_.restore(pool_, change.id, change.note->topic, change.directory, change.config,
+                                           copies.size() > 1);
     if (restored) change.log = std::move(*restored);
     if (!restored) change.open_error = restored.error();
     has_restored_logs_ = true;
@@ -475,7 +481,8 @@ Task<void> configure_at_home(ShardReplicas& replicas, const std::vector<NewConfi
 // Of the topics whose settings changed; of all, without `changes`.
 Task<void> ReplicaManager::reconfigure(const MetadataImage& image, const MetadataChanges* changes) {
   std::vector<const TopicImage*> topics;
-  if (changes == nullptr || changes->is_snapshot) {
+  if (changes == nullptr || changes->is_snapshot ||
+      changes->configs.contains(former_defaults_resource(config_->node_id))) {
     for (const auto& [id, topic] : image.topics.by_id()) topics.push_back(&*topic);
   } else {
     for (const Uuid& id : changed_copies(*changes))

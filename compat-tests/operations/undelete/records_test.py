@@ -1,0 +1,200 @@
+#!/usr/bin/env python3
+"""Protection and undelete use the retention that applies, and any replica's copy or the tiered store serves."""
+
+import os
+import pathlib
+import re
+import time
+import unittest
+
+from harness.cluster.cluster import Node, new_directory_id
+from harness.disk import log_dirs
+from harness.kafka_messages import EARLIEST
+from harness.polling import eventually
+from harness.raw_connection import RawConnection
+from operations.links import copied_logs as logs
+from operations.links import mirrored as m
+from operations.links.scripted_clients import Producer
+from operations.undelete.keeping import Keeping
+
+DAY_MS = 86_400_000
+BROKER = 4
+SEGMENTED = {"segment.ms": "1000"}
+TIERED = ("remote.storage.enable=true", "local.retention.ms=1", "segment.ms=1", "retention.ms=-1")
+
+
+def expected(offsets: range) -> list[str]:
+    return [f"{offset}=v" for offset in offsets]
+
+
+class Records(Keeping):
+    def write(self, name: str, count: int, age_days: int = 0) -> None:
+        """Writes batches of two records.  With SEGMENTED each is a segment."""
+        first_ms = int(time.time() * 1000) - age_days * DAY_MS - 2000 * count
+        for number in range(count):
+            result = logs.try_produce(self.side, name, logs.batch_at(0, [b"v", b"v"], first_ms + 2000 * number))
+            self.assertEqual(result.error_code, "NONE")
+
+    def starts_at(self, name: str, offset: int) -> None:
+        m.becomes(lambda: self.side.end(name, 0, EARLIEST), offset)
+
+    def undeleted(self, name: str) -> list[str]:
+        """Undoes all removals, and returns their records."""
+        rows = self.topic("undelete", name, "--since", "1h")["deletions"]
+        for row in rows:
+            self.side.end(row["new_name"])
+        return [value for row in rows for value in self.values(row["new_name"])]
+
+    def reassign(self, name: str, replicas: list[int]) -> None:
+        m.ask(self.side, "AlterPartitionReassignments", topics=[{"name": name, "partitions": [{"partition_index": 0, "replicas": replicas}]}])
+        m.becomes(lambda: [node.node_id for node in self.side.nodes if logs.folder_of(node, name).exists()], replicas)
+
+    def add_disk(self, node: Node) -> pathlib.Path:
+        disk = node.directory / "second"
+        disk.mkdir()
+        with logs.stopped(node):
+            text = (node.data / "meta.properties").read_text()
+            (disk / "meta.properties").write_text(re.sub("directory.id=.*", f"directory.id={new_directory_id()}", text))
+            node.settings["log.dirs"] = f"{node.data},{disk}"
+        return disk
+
+    def test_the_files_of_the_brokers_decide(self) -> None:
+        side = self.start(settings={"log.retention.hours": "24"}, controllers=1)
+        with logs.stopped(side.nodes[0]) as node:
+            node.settings["log.retention.hours"] = "-1"
+        for name in "audit", "orders":
+            side.create_topic(name, configs=SEGMENTED)
+        self.topic("protect", "audit")
+        self.refused("would remove records", "config", "set", "--topic", "audit", f"retention.ms={30 * DAY_MS}")
+        self.write("orders", 3, age_days=365)
+        with logs.stopped(side.nodes[0]) as node:
+            node.settings["log.retention.hours"] = "1"
+        self.starts_at("orders", 6)
+        self.assertEqual(self.undeleted("orders"), expected(range(6)))
+
+    def test_several_changes_on_one_day(self) -> None:
+        side = self.start()
+        for name in "reset", "trimmed", "inherited":
+            side.create_topic(name, configs=SEGMENTED)
+        for name in "reset", "trimmed":
+            self.write(name, 1)
+            logs.delete_records(side, name, 2)
+            m.set_settings(side, m.TOPIC, name, SEGMENTED | {"retention.ms": "-1"})
+            m.becomes(lambda name=name: m.own_settings(side, m.TOPIC, name).get("retention.ms"), "-1")  # type: ignore[misc]
+            self.write(name, 2, age_days=365)
+        m.set_settings(side, m.TOPIC, "reset", SEGMENTED | {"retention.ms": "1"})
+        logs.delete_records(side, "trimmed", 6)
+        self.write("inherited", 3, age_days=2)
+        m.set_settings(side, BROKER, "", {"log.retention.ms": str(DAY_MS)})
+        for name in "reset", "trimmed", "inherited":
+            self.starts_at(name, 6)
+            self.assertEqual(self.undeleted(name), expected(range(6)))
+
+    def test_what_has_returned_stays(self) -> None:
+        side = self.start()
+        for name in "orders", "witness":
+            side.create_topic(name, configs=SEGMENTED)
+            self.write(name, 3, age_days=3)
+        self.delete("orders")
+        self.topic("undelete", "orders")
+        side.end("orders")
+        logs.delete_records(side, "orders", 2)
+        for name in "orders", "witness":
+            m.set_settings(side, m.TOPIC, name, SEGMENTED | {"retention.ms": "1"})
+        self.starts_at("witness", 6)
+        self.assertEqual(self.values("orders"), expected(range(2, 6)))
+
+    def test_one_intact_copy_is_enough(self) -> None:
+        def flip(path: pathlib.Path) -> None:
+            data = bytearray(path.read_bytes())
+            data[-2] ^= 1
+            path.write_bytes(data)
+
+        side = self.start(3)
+        damages = {"first": (0, os.remove), "middle": (2, os.remove), "last": (4, os.remove), "flipped": (2, flip), "flipped-last": (4, flip),
+                   "short": (4, lambda path: os.truncate(path, 30))}
+        for kind in "topic", "records":
+            for damage, (index, spoil) in damages.items():
+                with self.subTest(name := f"{kind}-{damage}"):
+                    side.create_topic(name, configs=SEGMENTED)
+                    self.write(name, 5)
+                    if kind == "topic":
+                        self.delete(name)
+                    else:
+                        side.produce(name, [b"stays"])
+                        m.set_settings(side, m.TOPIC, name, {"segment.ms": "1"})
+                        logs.delete_records(side, name, 10)
+                    pattern = f"{name}-0.*-stray/{2 * 4:020}.log"
+                    eventually("all have kept it", lambda p=pattern: all(list(node.data.glob(p)) for node in side.nodes))  # type: ignore[misc]
+                    for node in side.nodes[:2]:
+                        spoil(*node.data.glob(f"{name}-0.*-stray/{2 * index:020}.log"))
+                    new_name = self.topic("undelete", name)["deletions"][0]["new_name"]
+                    side.cluster.wait_until_whole(new_name, 1)
+                    m.becomes(lambda n=new_name: self.values(n), expected(range(10)))  # type: ignore[misc]
+
+    def test_a_hole_in_the_only_copy_is_reported(self) -> None:
+        side = self.start()
+        side.create_topic("orders", configs=SEGMENTED)
+        self.write("orders", 3)
+        self.delete("orders")
+        (self.kept()[0] / f"{2:020}.log").unlink()
+        self.refused("records may be missing", "topic", "undelete", "orders")
+
+    def test_records_of_the_only_replica_return_after_its_moves(self) -> None:
+        side = self.start(2)
+        disk = self.add_disk(side.nodes[0])
+        side.muir("topic", "create", "orders", "-p", "1", "-r", "1")
+        side.end("orders")
+        self.reassign("orders", [2])
+        self.write("orders", 5)
+        logs.delete_records(side, "orders", 2)
+        m.ask(side, "AlterPartitionReassignments", topics=[{"name": "orders", "partitions": [{"partition_index": 0, "replicas": [1]}]}])
+        eventually("the replica has left", lambda: not logs.folder_of(side.nodes[1], "orders").exists())
+        side.end("orders")
+        logs.delete_records(side, "orders", 4)
+        target = next(one for one in (disk, side.nodes[0].data) if not (one / "orders-0").exists())
+        with RawConnection(side.nodes[0].address, timeout=30) as connection:
+            self.assertEqual(log_dirs.alter(connection, target, "orders", 0), 0)
+        log_dirs.wait_until_in(side.nodes[0].address, {("orders", 0): target}, 60)
+        logs.delete_records(side, "orders", 6)
+        self.assertEqual(self.undeleted("orders"), expected(range(6)))
+
+    def test_removed_records_return_after_the_deletion_of_their_topic(self) -> None:
+        side = self.start()
+        side.create_topic("orders")
+        self.write("orders", 3)
+        logs.delete_records(side, "orders", 4)
+        self.delete("orders")
+        self.assertEqual(self.undeleted("orders"), expected(range(6)))
+
+    def test_records_return_from_the_tiered_store(self) -> None:
+        side = self.start(tenant=("encryption=true",), is_tiered=True)
+        for name in "time", "size", "head", "purged":
+            side.muir("topic", "create", f"acme_aes_{name}", *(f"-c{one}" for one in TIERED))
+            side.end(name)
+            self.write(name, 3)
+        good, bad = Producer(side, "good"), Producer(side, "bad")
+        for producer in good, bad:
+            producer.send("head")
+        self.assertFalse(good.end() | bad.end(commits=False))
+        m.becomes(lambda: side.stable_end("head"), 10)
+        eventually("all records are only remote",
+                   lambda: not any(path.stat().st_size for path in side.nodes[0].data.glob("acme_aes_*-0/*.log")))
+        side.muir("config", "set", "--topic", "acme_aes_time", "retention.ms=1")
+        side.muir("config", "set", "--topic", "acme_aes_size", "retention.bytes=0", "local.retention.bytes=0")
+        logs.delete_records(side, "head", 8)
+        logs.delete_records(side, "purged", 6)
+        for name in "time", "size":
+            self.starts_at(name, 6)
+        with logs.stopped(side.nodes[0]):
+            pass
+        self.topic("purge", "purged", "--yes")
+        m.becomes(lambda: list(self.folder.glob("store/**/*purged*/**/*.log")), [])
+        for name in "time", "size":
+            self.assertEqual(self.undeleted(name), expected(range(6)))
+            m.becomes(lambda n=name: list(self.folder.glob(f"store/**/*{n}*/**/*.log")) if n == "time" else [], [])  # type: ignore[misc]
+        self.assertEqual([one[0] for one in self.undeleted("head")], list("0123456"))
+
+
+if __name__ == "__main__":
+    unittest.main()
