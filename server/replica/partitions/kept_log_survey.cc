@@ -49,11 +49,13 @@ Task<std::vector<KeptLogSurvey::Found>> KeptLogSurvey::find(bool prepares) {
     if (!dir.is_online) continue;
     const Uuid directory = logs_.dir_id(dir.path).value_or(kZeroUuid);
     const auto read_here = [&] {
+      std::vector<Found> here;
       for (std::int32_t index = 0; index < std::ssize(note_.partitions); ++index)
-        if (auto found = read(dir.path, PartitionId{index}, prepares))
-          all.emplace_back(std::move(*found)).log.directory = directory;
+        if (auto found = read(dir.path, PartitionId{index}, prepares)) here.push_back(std::move(*found));
+      return here;
     };
-    co_await pool_.run(read_here);
+    std::vector<Found> here = co_await pool_.run(read_here);
+    for (Found& found : here) all.emplace_back(std::move(found)).log.directory = directory;
   }
   co_return all;
 }
