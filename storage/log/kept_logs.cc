@@ -65,7 +65,7 @@ std::optional<KeptMark> parse_kept_mark(std::string_view line) {
   text >> mark.start.value >> mark.high_watermark.value >> mark.end.value >> mark.leader_epoch.value >> mark.is_whole;
   if (!text || mark.start < Offset{0} || mark.end < mark.start) return std::nullopt;
   if (is_at_end(text)) return mark;  // Of an earlier release.
-  text >> mark.bytes >> mark.largest_timestamp >> mark.is_closed >> mark.is_whole;
+  text >> mark.bytes >> mark.largest_timestamp >> mark.is_closed >> mark.is_whole >> mark.last_batch;
   for (Offset reached{0}; text && !is_at_end(text); reached = mark.remote.back().end) {
     OffsetRange& range = mark.remote.emplace_back();
     text >> range.begin.value >> range.end.value;
@@ -82,9 +82,9 @@ Task<std::optional<KeptMark>> read_kept_mark(Disk& disk, std::string directory) 
 
 Task<Result<void>> write_kept_mark(Disk& disk, std::string directory, KeptMark mark) {
   // Earlier releases read five numbers, and cannot fetch from the store.
-  std::string text = fmt::format("{} {} {} {} {:d} {} {} {:d} {:d}", mark.start.value, mark.high_watermark.value,
+  std::string text = fmt::format("{} {} {} {} {:d} {} {} {:d} {:d} {}", mark.start.value, mark.high_watermark.value,
                                  mark.end.value, mark.leader_epoch.value, mark.is_whole && mark.remote.empty(),
-                                 mark.bytes, mark.largest_timestamp, mark.is_closed, mark.is_whole);
+                                 mark.bytes, mark.largest_timestamp, mark.is_closed, mark.is_whole, mark.last_batch);
   for (const OffsetRange& range : mark.remote) text += fmt::format(" {} {}", range.begin.value, range.end.value);
   text += '\n';
   OwnedBytes bytes(as_bytes(text).begin(), as_bytes(text).end());
@@ -125,9 +125,30 @@ Task<Result<SegmentFiles>> measure_segments(Disk& disk, std::string directory) {
     const auto status = co_await disk.status(path);
     if (!status) co_return status.error();
     if (*status) files.bytes += static_cast<std::int64_t>((*status)->size_bytes);
+    files.last_path = path;
     if (!files.first) files.first = offset_of_file(name);
   }
   co_return files;
+}
+
+Task<std::int64_t> position_of_last_batch(Segment& segment, Offset end) {
+  if (end <= segment.base_offset()) co_return -1;
+  const auto last = co_await segment.locate(end + -1);
+  co_return last && *last && (*last)->header.last_offset() + 1 == end ? std::int64_t{(*last)->position} : -1;
+}
+
+Task<bool> has_damaged_end(Disk& disk, std::string last_path, KeptMark mark) {
+  if (mark.last_batch < 0) co_return false;
+  const auto file = co_await disk.open(last_path, OpenMode::read);
+  if (!file) co_return true;
+  const auto size = co_await (*file)->size();
+  if (!size || *size > INT32_MAX || *size <= static_cast<std::uint64_t>(mark.last_batch)) co_return true;
+  BatchScanner scanner(*file, static_cast<std::uint32_t>(mark.last_batch), static_cast<std::uint32_t>(*size),
+                       BatchScanner::kLookupChunkBytes);
+  const auto batch = co_await scanner.next();
+  if (!batch || !*batch || (*batch)->header.last_offset() + 1 != mark.end) co_return true;
+  const auto checked = co_await scanner.check_crc();
+  co_return !checked;
 }
 
 std::string fetched_segment_path(const std::string& directory) {
@@ -185,6 +206,7 @@ Task<Result<void>> SegmentKeeper::continue_at(const std::string& path, KeptMark&
   if (files->bytes < mark.bytes) mark.is_whole = false;
   if (from <= mark.end) co_return ok();
   const Offset end = std::exchange(mark.end, from);
+  mark.last_batch = -1;
   if (mark.start < from && log_.config.is_tiered && mark.remote.size() < kRemoteRangesMax) {
     if (mark.remote.empty() || mark.remote.back().end < end) mark.remote.push_back({end, from});
     mark.remote.back().end = from;
@@ -230,7 +252,10 @@ Task<std::size_t> SegmentKeeper::prepare(std::size_t count) {
   const Offset from = log_.segments[first]->base_offset();
   if (expired > 0) mark->start = std::max(mark->start, from);
   auto done = co_await continue_at(path_, *mark, from);
-  mark->end = std::max(mark->end, log_.segments[count]->base_offset());
+  if (const Offset end = log_.segments[count]->base_offset(); mark->end < end) {
+    mark->end = end;
+    mark->last_batch = co_await position_of_last_batch(*log_.segments[count - 1], end);
+  }
   for (std::size_t i = first; i < count; ++i)
     mark->largest_timestamp = std::max(mark->largest_timestamp, log_.segments[i]->largest_timestamp());
   if (done) done = co_await store(path_, *mark);
@@ -265,6 +290,7 @@ Task<Result<void>> SegmentKeeper::copy_head(const std::string& path, KeptMark& m
     done = co_await copy_file_head(log_.disk, *file, size,
                                    kept_file(path, offset_file_name(segment->base_offset(), kLogSuffix)));
     if (done) mark.end = *last ? (*last)->header.last_offset() + 1 : std::min(start, log_.end_offset_of(i));
+    if (done) mark.last_batch = *last ? std::int64_t{(*last)->position} : -1;
     mark.largest_timestamp = std::max(mark.largest_timestamp, segment->largest_timestamp());
   }
   co_return done;

@@ -8,6 +8,7 @@
 
 namespace muir::storage {
 
+class Segment;
 struct LogState;
 
 struct OffsetRange {
@@ -25,6 +26,7 @@ struct KeptMark {
   Epoch leader_epoch = kNoEpoch;
   bool is_whole = true;    // False after a restart, which may have followed a power cut, and after a loss of files.
   std::int64_t bytes = 0;  // Its segments have at least so many.
+  std::int64_t last_batch = -1;  // The position of the batch before `end` in the last segment, if that is known.
 
   // The rest is only used for removed records.
   std::int64_t largest_timestamp = 0;
@@ -34,6 +36,7 @@ struct KeptMark {
 
 struct SegmentFiles {
   std::optional<Offset> first;
+  std::string last_path;
   std::int64_t bytes = 0;
 };
 
@@ -56,6 +59,10 @@ Task<Result<void>> remove_kept_log(Disk& disk, std::string directory);
 // Removes the segments that begin below `end`.  Leaves the mark, which then shows that records are missing.
 Task<Result<void>> remove_kept_segments(Disk& disk, std::string directory, Offset end = Offset{INT64_MAX});
 Task<Result<SegmentFiles>> measure_segments(Disk& disk, std::string directory);
+// Returns the position of the batch of `segment` that ends at `end`, or -1.
+Task<std::int64_t> position_of_last_batch(Segment& segment, Offset end);
+// Returns whether the last batch is damaged.  Recovery would cut it, while other replicas can repair earlier ones.
+Task<bool> has_damaged_end(Disk& disk, std::string last_path, KeptMark mark);
 
 // Returns the file in which batches from the tiered store are collected.
 std::string fetched_segment_path(const std::string& directory);

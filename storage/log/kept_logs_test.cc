@@ -51,9 +51,9 @@ TEST(KeptMark, ReadsThatOfAnEarlierRelease) {
 }
 
 TEST(KeptMark, RejectsRangesThatCannotBe) {
-  EXPECT_EQ(parse_kept_mark("0 9 9 2 0 0 0 0 1 1 3 5 9\n").value().remote.size(), 2U);
+  EXPECT_EQ(parse_kept_mark("0 9 9 2 0 0 0 0 1 -1 1 3 5 9\n").value().remote.size(), 2U);
   for (const std::string ranges : {"1", "3 3", "1 10", "5 9 1 3", "x"})
-    EXPECT_FALSE(parse_kept_mark("0 9 9 2 0 0 0 0 1 " + ranges + "\n")) << ranges;
+    EXPECT_FALSE(parse_kept_mark("0 9 9 2 0 0 0 0 1 -1 " + ranges + "\n")) << ranges;
 }
 
 TEST_F(KeptLogs, LeavesOutWhatTheFormerRetentionWouldHaveRemoved) {
@@ -103,6 +103,17 @@ TEST_F(KeptLogs, RemembersTheLossOfASegmentWhileItGrows) {
   delete_records(6);
   retain();
   EXPECT_FALSE(mark(first_id).is_whole);
+}
+
+TEST_F(KeptLogs, FindsDamageInTheLastBatch) {
+  fill({0, 0, 0});
+  delete_records(2);
+  complete();
+  const std::string last = measure_segments(disk, path(first_id)).run_inline()->last_path;
+  EXPECT_FALSE(has_damaged_end(disk, last, mark(first_id)).run_inline());
+  const ByteView noise = as_bytes("?");
+  ASSERT_TRUE(disk.open(last, OpenMode::read_write).get().value()->write(70, std::span(&noise, 1)).get());
+  EXPECT_TRUE(has_damaged_end(disk, last, mark(first_id)).run_inline());
 }
 
 TEST_F(KeptLogs, ListsTheRecordsThatAreOnlyInTheStoreUntilTheyAreFetched) {

@@ -137,6 +137,7 @@ Task<Result<void>> Log::keep(std::string topic, bool is_whole) {
   if (done) done = co_await state_.write_inventory();
   const auto files = co_await measure_segments(state_.disk, state_.directory);
   if (files) mark.bytes = files->bytes;
+  if (done) mark.last_batch = co_await position_of_last_batch(*state_.segments.active(), mark.end);
   if (done) done = co_await write_kept_mark(state_.disk, state_.directory, mark);
   if (done) done = co_await remove_kept_log(state_.disk, target);
   if (done) done = co_await state_.disk.rename(state_.directory, target);

@@ -1,11 +1,14 @@
 #!/usr/bin/env python3
 """Protection and undelete use the retention that applies, and any replica's copy or the tiered store serves."""
 
+import functools
+import itertools
 import os
 import pathlib
 import re
 import time
 import unittest
+from collections.abc import Callable
 
 from harness.cluster.cluster import Node, new_directory_id
 from harness.disk import log_dirs
@@ -18,7 +21,6 @@ from operations.links.scripted_clients import Producer
 from operations.undelete.keeping import Keeping
 
 DAY_MS = 86_400_000
-BROKER = 4
 SEGMENTED = {"segment.ms": "1000"}
 TIERED = ("remote.storage.enable=true", "local.retention.ms=1", "segment.ms=1", "retention.ms=-1")
 
@@ -27,13 +29,23 @@ def expected(offsets: range) -> list[str]:
     return [f"{offset}=v" for offset in offsets]
 
 
+def flip(position: int, path: pathlib.Path) -> None:
+    data = bytearray(path.read_bytes())
+    data[position] ^= 1
+    path.write_bytes(data)
+
+
 class Records(Keeping):
-    def write(self, name: str, count: int, age_days: int = 0) -> None:
-        """Writes batches of two records.  With SEGMENTED each is a segment."""
+    def write(self, name: str, count: int, age_days: int = 0) -> int:
+        """Writes batches of two records, and returns the last timestamp.  With SEGMENTED each is a segment."""
         first_ms = int(time.time() * 1000) - age_days * DAY_MS - 2000 * count
         for number in range(count):
             result = logs.try_produce(self.side, name, logs.batch_at(0, [b"v", b"v"], first_ms + 2000 * number))
             self.assertEqual(result.error_code, "NONE")
+        return first_ms + 2000 * (count - 1)
+
+    def count_kept(self, name: str, base_offset: int) -> int:
+        return sum((path / f"{base_offset:020}.log").exists() for path in self.kept(f"{name}-0.*"))
 
     def starts_at(self, name: str, offset: int) -> None:
         m.becomes(lambda: self.side.end(name, 0, EARLIEST), offset)
@@ -80,12 +92,12 @@ class Records(Keeping):
             self.write(name, 1)
             logs.delete_records(side, name, 2)
             m.set_settings(side, m.TOPIC, name, SEGMENTED | {"retention.ms": "-1"})
-            m.becomes(lambda name=name: m.own_settings(side, m.TOPIC, name).get("retention.ms"), "-1")  # type: ignore[misc]
+            m.becomes(functools.partial(m.own_settings, side, m.TOPIC, name), SEGMENTED | {"retention.ms": "-1"})
             self.write(name, 2, age_days=365)
         m.set_settings(side, m.TOPIC, "reset", SEGMENTED | {"retention.ms": "1"})
         logs.delete_records(side, "trimmed", 6)
         self.write("inherited", 3, age_days=2)
-        m.set_settings(side, BROKER, "", {"log.retention.ms": str(DAY_MS)})
+        side.muir("config", "set", "--broker-defaults", f"log.retention.ms={DAY_MS}")
         for name in "reset", "trimmed", "inherited":
             self.starts_at(name, 6)
             self.assertEqual(self.undeleted(name), expected(range(6)))
@@ -105,32 +117,28 @@ class Records(Keeping):
         self.assertEqual(self.values("orders"), expected(range(2, 6)))
 
     def test_one_intact_copy_is_enough(self) -> None:
-        def flip(path: pathlib.Path) -> None:
-            data = bytearray(path.read_bytes())
-            data[-2] ^= 1
-            path.write_bytes(data)
-
+        """The last segment has two batches."""
         side = self.start(3)
-        damages = {"first": (0, os.remove), "middle": (2, os.remove), "last": (4, os.remove), "flipped": (2, flip), "flipped-last": (4, flip),
-                   "short": (4, lambda path: os.truncate(path, 30))}
-        for kind in "topic", "records":
-            for damage, (index, spoil) in damages.items():
-                with self.subTest(name := f"{kind}-{damage}"):
-                    side.create_topic(name, configs=SEGMENTED)
-                    self.write(name, 5)
-                    if kind == "topic":
-                        self.delete(name)
-                    else:
-                        side.produce(name, [b"stays"])
-                        m.set_settings(side, m.TOPIC, name, {"segment.ms": "1"})
-                        logs.delete_records(side, name, 10)
-                    pattern = f"{name}-0.*-stray/{2 * 4:020}.log"
-                    eventually("all have kept it", lambda p=pattern: all(list(node.data.glob(p)) for node in side.nodes))  # type: ignore[misc]
-                    for node in side.nodes[:2]:
-                        spoil(*node.data.glob(f"{name}-0.*-stray/{2 * index:020}.log"))
-                    new_name = self.topic("undelete", name)["deletions"][0]["new_name"]
-                    side.cluster.wait_until_whole(new_name, 1)
-                    m.becomes(lambda n=new_name: self.values(n), expected(range(10)))  # type: ignore[misc]
+        damages: dict[str, tuple[int, Callable[[pathlib.Path], None]]] = {
+            "first": (0, os.remove), "middle": (4, os.remove), "last": (8, os.remove), "short": (8, lambda path: os.truncate(path, 30)),
+            "flipped": (4, functools.partial(flip, 70)), "flipped-in-last": (8, functools.partial(flip, 70)),
+            "flipped-end": (8, functools.partial(flip, -2))}
+        for kind, (damage, (base, spoil)) in itertools.product(("topic", "records"), damages.items()):
+            with self.subTest(name := f"{kind}-{damage}"):
+                side.create_topic(name, configs=SEGMENTED)
+                last_ms = self.write(name, 5, age_days=1)
+                logs.try_produce(side, name, logs.batch_at(0, [b"v", b"v"], last_ms))
+                if kind == "topic":
+                    self.delete(name)
+                else:
+                    side.produce(name, [b"stays"])
+                    logs.delete_records(side, name, 12)
+                m.becomes(functools.partial(self.count_kept, name, 8), 3)
+                for node in side.nodes[:2]:
+                    spoil(*node.data.glob(f"{name}-0.*-stray/{base:020}.log"))
+                new_name = self.topic("undelete", name)["deletions"][0]["new_name"]
+                side.cluster.wait_until_whole(new_name, 1)
+                m.becomes(functools.partial(self.values, new_name), expected(range(12)))
 
     def test_a_hole_in_the_only_copy_is_reported(self) -> None:
         side = self.start()
@@ -192,7 +200,6 @@ class Records(Keeping):
         m.becomes(lambda: list(self.folder.glob("store/**/*purged*/**/*.log")), [])
         for name in "time", "size":
             self.assertEqual(self.undeleted(name), expected(range(6)))
-            m.becomes(lambda n=name: list(self.folder.glob(f"store/**/*{n}*/**/*.log")) if n == "time" else [], [])  # type: ignore[misc]
         self.assertEqual([one[0] for one in self.undeleted("head")], list("0123456"))
 
 

@@ -71,7 +71,8 @@ std::optional<KeptLogSurvey::Found> KeptLogSurvey::read(const std::string& log_d
   Offset first = segments->first.value_or(mark->end);
   if (!mark->remote.empty()) first = prepares ? mark->remote.back().end : std::min(first, mark->remote.front().begin);
   const bool lacks_start = mark->start < first && !note_.settings.contains("remote.storage.enable");
-  const bool is_damaged = segments->bytes < mark->bytes;
+  const bool is_damaged = segments->bytes < mark->bytes ||
+                          (prepares && storage::has_damaged_end(logs_.disk(), segments->last_path, *mark).run_inline());
   return Found{{.id = note_.id,
                 .partition = partition.value,
                 .start = lacks_start ? first.value : mark->start.value,
