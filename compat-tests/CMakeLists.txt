@@ -160,6 +160,7 @@ muir_compat_test(simulation/system 300 ${CMAKE_COMMAND} -E env $<TARGET_FILE:sim
 muir_compat_test(simulation 1800 ${CMAKE_COMMAND} -E env $<TARGET_FILE:cluster_simulation> 0 200)
 muir_compat_test(simulation/tiered 900 ${CMAKE_COMMAND} -E env $<TARGET_FILE:cluster_simulation> 1000000 30)
 muir_compat_test(simulation/losses 900 ${CMAKE_COMMAND} -E env $<TARGET_FILE:cluster_simulation> 20000000000 40)
+muir_compat_test(simulation/undamaged 900 ${CMAKE_COMMAND} -E env $<TARGET_FILE:cluster_simulation> 30000000000 30)
 muir_compat_test(simulation/linked 900 ${CMAKE_COMMAND} -E env $<TARGET_FILE:cluster_simulation> 2000000 6)
 muir_compat_test(simulation/standby 900 ${CMAKE_COMMAND} -E env $<TARGET_FILE:cluster_simulation> 2500000 10)
 muir_compat_test(simulation/undelete 900 ${CMAKE_COMMAND} -E env $<TARGET_FILE:cluster_simulation> 2750000 20)

@@ -2,7 +2,7 @@
 find_package(Boost 1.81 REQUIRED COMPONENTS context)
 
 set(objects "")
-foreach(folder system libc clients workloads cluster checks faults runner)
+foreach(folder system libc clients workloads cluster checks faults undamaged runner)
   file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cc)
   list(FILTER sources EXCLUDE REGEX "_test\\.cc$")
   add_library(simulation_${folder} OBJECT ${sources})
@@ -11,7 +11,7 @@ foreach(folder system libc clients workloads cluster checks faults runner)
   list(APPEND objects $<TARGET_OBJECTS:simulation_${folder}>)
 endforeach()
 muir_lightly_optimized(simulation_clients simulation_workloads simulation_cluster simulation_checks simulation_faults
-                       simulation_runner)
+                       simulation_undamaged simulation_runner)
 muir_compiled_alone(checks/invariants.cc)  # It includes most of the server.
 # A sanitizer calls these functions before it has started.  Fortified headers would define some of them too.
 target_compile_options(simulation_libc PRIVATE -fno-sanitize=all -U_FORTIFY_SOURCE -fno-delete-null-pointer-checks)

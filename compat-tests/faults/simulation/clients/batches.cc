@@ -64,9 +64,10 @@ OwnedBytes encode_batch(const std::vector<Record>& records, const BatchAttribute
                               .producer_epoch = attributes.producer.epoch,
                               .base_sequence = attributes.sequence,
                               .is_transactional = attributes.is_transactional});
-  const std::int64_t now_ms = std::chrono::system_clock::now().time_since_epoch() / 1ms;
+  const std::int64_t timestamp =
+      attributes.timestamp.value_or(std::chrono::system_clock::now().time_since_epoch() / 1ms);
   for (const Record& record : records) {
-    const auto appended = builder.append({now_ms, null_if_empty(record.key), null_if_empty(record.value)});
+    const auto appended = builder.append({timestamp, null_if_empty(record.key), null_if_empty(record.value)});
     if (!appended) violation("invalid request of a workload", appended.error().message());
   }
   auto batch = builder.build();

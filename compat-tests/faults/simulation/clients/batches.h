@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "compat-tests/faults/simulation/clients/records.h"
@@ -20,9 +21,10 @@ struct BatchAttributes {
   std::int32_t sequence = -1;
   bool is_transactional = false;
   wire::CompressionType codec = wire::CompressionType::none;
+  std::optional<std::int64_t> timestamp;  // Of all records.  The default is the current time.
 };
 
-// Returns one batch.  Its records get the current time.
+// Returns one batch.
 OwnedBytes encode_batch(const std::vector<Record>& records, const BatchAttributes& attributes = {});
 
 // Returns the records from `position` on, without control records and aborted transactions, and moves `position` past

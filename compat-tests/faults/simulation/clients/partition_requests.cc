@@ -37,7 +37,7 @@ bool extend_log_range(ClusterClient& client, const PartitionName& partition, Log
 ProduceResult produce_to(Connection& broker, const PartitionName& partition, ByteView batch,
                          const ProduceOptions& options) {
   wire::ProduceRequest request{.transactional_id = options.transactional_id,
-                               .acks = -1,
+                               .acks = options.acks,
                                .timeout_ms = static_cast<std::int32_t>(options.timeout * 9 / 10 / 1ms)};
   request.topic_data.push_back({.name = partition.topic, .topic_id = options.topic_id});
   request.topic_data.front().partition_data.push_back({.index = partition.index, .records = wire::Records::of(batch)});

@@ -24,6 +24,7 @@ struct ProduceOptions {
   Duration timeout = 3s;
   std::optional<std::string_view> transactional_id;
   Uuid topic_id;  // For version 13.  produce_to_leader() sets it.
+  std::int16_t acks = -1;
 };
 
 struct ProduceResult {
@@ -32,7 +33,7 @@ struct ProduceResult {
   const Connection* broker = nullptr;
 };
 
-// These send one batch with acks=all, once.  The caller checks the error.
+// These send one batch, once.  The caller checks the error.
 ProduceResult produce_to(Connection& broker, const PartitionName& partition, ByteView batch,
                          const ProduceOptions& options);
 ProduceResult produce_to_leader(ClusterClient& client, const PartitionName& partition, ByteView batch,

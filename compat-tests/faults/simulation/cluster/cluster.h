@@ -25,6 +25,22 @@ struct CommittedEnd {
 using TopicPartition = std::pair<Uuid, PartitionId>;
 using CommittedEnds = std::map<TopicPartition, CommittedEnd>;
 
+// One replica, as its broker has it after a turn of its shard.
+struct ReplicaState {
+  NodeId broker;
+  TopicPartition partition;
+  std::int32_t partition_epoch = 0;
+  Offset high_watermark{0};
+  Offset end{0};
+};
+
+// A time in which a node or a kind of link does not work.
+struct Outage {
+  NodeId node = kNoNode;  // kNoNode if links are cut everywhere.
+  Time begin{};
+  Time end = kNever;
+};
+
 // The nodes of one cluster, and the newest state that any of them knows to be committed.
 class Cluster {
  public:
@@ -62,9 +78,11 @@ class Cluster {
   std::map<TopicPartition, Epoch> first_binding_epochs;  // A link may discard what earlier leaders have committed.
   bool has_lost_data = false;                            // No invariant applies any more.
   WaitQueue leader_changes;                              // Woken for each new image and each new active controller.
+  std::function<void(const ReplicaState&)> on_replica;   // Called if a replica may have changed.
 
   // The state of faults.
-  int partial_failures = 0;  // Faults that leave a node half working, so that no bound is promised.
+  std::deque<Outage> outages;  // Only in the seeds without damage.
+  int partial_failures = 0;    // Faults that leave a node half working, so that no bound is promised.
   Time last_partial_failure = -1h;
   Time last_fault = -1h;       // When one began or ended.
   int replaced_processes = 0;  // When such a leader wakes up, it commits what its followers had fetched.

@@ -98,11 +98,13 @@ Layout Layout::draw(Random random) {
 
 Settings Layout::settings_of(int node) const {
   Settings settings = common;
+  if (own.contains(node)) settings.insert(own.at(node).begin(), own.at(node).end());
   std::vector<std::string> roles;
   std::vector<std::string> listeners;
   if (is_broker(node)) {
     roles.emplace_back("broker");
     listeners.push_back(fmt::format("PLAINTEXT://{0}:{1},SASL://{0}:{2}", host_of(node), kClientPort, kSaslPort));
+    if (has_replication_listener) listeners.push_back(fmt::format("INNER://{}:{}", host_of(node), kReplicationPort));
   } else {
     std::erase_if(settings, [](const auto& setting) { return setting.first.starts_with("muir.tenants."); });
   }
@@ -118,7 +120,8 @@ Settings Layout::settings_of(int node) const {
   settings["listeners"] = fmt::format("{}", fmt::join(listeners, ","));
   settings["listener.security.protocol.map"] = "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL:SASL_PLAINTEXT";
   settings["controller.listener.names"] = "CONTROLLER";
-  settings["inter.broker.listener.name"] = "PLAINTEXT";
+  settings["inter.broker.listener.name"] = has_replication_listener ? "INNER" : "PLAINTEXT";
+  if (has_replication_listener) settings["listener.security.protocol.map"] += ",INNER:PLAINTEXT";
   settings.try_emplace("sasl.enabled.mechanisms", "SCRAM-SHA-256");
   settings.try_emplace("listener.name.sasl.scram-sha-256.sasl.jaas.config",
                        "org.apache.kafka.common.security.scram.ScramLoginModule required;");

@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -15,6 +16,7 @@ namespace muir::simulation {
 inline constexpr std::uint16_t kClientPort = 9092;
 inline constexpr std::uint16_t kControllerPort = 9093;
 inline constexpr std::uint16_t kSaslPort = 9094;
+inline constexpr std::uint16_t kReplicationPort = 9095;
 inline constexpr std::uint16_t kAdminPort = 9644;
 inline constexpr std::uint16_t kProxyPort = 19092;
 inline constexpr const char* kClusterId = "c2ltdWxhdGVkLWNsdXN0ZQ";
@@ -41,12 +43,14 @@ struct Layout {
   int controllers = 3;
   bool has_dynamic_quorum = false;
   bool has_proxy = false;
-  bool has_free_faults = false;  // Only the last intact copy of a record is protected (IntactCopies).
+  bool has_free_faults = false;           // Only the last intact copy of a record is protected (IntactCopies).
+  bool has_replication_listener = false;  // Otherwise the brokers use the listener of the clients.
   bool syncs_every_record = false;
   std::vector<std::string> data_disks;  // The log directory on the disk NAME is /NAME.
   std::string metadata_disk;
   std::chrono::milliseconds session{};
-  Settings common;  // For all nodes.
+  Settings common;              // For all nodes.
+  std::map<int, Settings> own;  // For single nodes.  They do not override `common`.
   FormatChoices format;
   std::shared_ptr<Disk> store;  // Null without tiered storage.
 };

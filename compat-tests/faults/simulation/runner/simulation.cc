@@ -15,6 +15,8 @@
 #include "compat-tests/faults/simulation/system/heap.h"
 #include "compat-tests/faults/simulation/system/journal.h"
 #include "compat-tests/faults/simulation/system/socket.h"
+#include "compat-tests/faults/simulation/undamaged/harmless_faults.h"
+#include "compat-tests/faults/simulation/undamaged/undamaged_seed.h"
 #include "compat-tests/faults/simulation/workloads/workload.h"
 #include "wire/base/thread_count.h"
 
@@ -25,6 +27,7 @@ constexpr Duration kSimulationMax = 30min;
 constexpr Duration kLinkedFaultsLength = 25s;
 constexpr std::uint64_t kFirstDenseSeed = 10'000'000'000;
 constexpr std::uint64_t kFirstFreeSeed = 2 * kFirstDenseSeed;
+constexpr std::uint64_t kFirstUndamagedSeed = 3 * kFirstDenseSeed;
 constexpr int kFaultsOfOneClusterMax = 1000;  // The numbers of those at the destination of a link are higher.
 
 struct WorkloadKind {
@@ -54,9 +57,14 @@ constexpr WorkloadKind kFreeWorkloadKinds[] = {{"keyed", keyed_transactions, 40}
 bool has_free_faults(const Scenario& scenario) {
   return scenario.seed / kFirstDenseSeed == kFirstFreeSeed / kFirstDenseSeed;
 }
-bool has_tiering(const Scenario& scenario) { return is_tiered(scenario.seed % kFirstDenseSeed); }
+bool is_undamaged(const Scenario& scenario) {
+  return scenario.seed / kFirstDenseSeed == kFirstUndamagedSeed / kFirstDenseSeed;
+}
+bool has_tiering(const Scenario& scenario) {
+  return !is_undamaged(scenario) && is_tiered(scenario.seed % kFirstDenseSeed);
+}
 bool has_link(const Scenario& scenario) {
-  return !has_free_faults(scenario) && is_linked(scenario.seed % kFirstDenseSeed);
+  return !has_free_faults(scenario) && !is_undamaged(scenario) && is_linked(scenario.seed % kFirstDenseSeed);
 }
 
 bool has_standby(const Scenario& scenario) { return has_link(scenario) && scenario.seed % 1'000'000 >= 500'000; }
@@ -73,6 +81,7 @@ Schedule with_chosen_faults(Schedule schedule, const Scenario& scenario) {
 // A switch seldom succeeds while both clusters have faults, so some sources have none.
 Schedule schedule_of(const Scenario& scenario) {
   const Random random = Random(scenario.seed).branch("faults");
+  if (is_undamaged(scenario)) return with_chosen_faults(draw_harmless_faults(random), scenario);
   auto draw = scenario.seed < kFirstDenseSeed ? Schedule::draw : Schedule::draw_dense;
   if (has_free_faults(scenario)) draw = Schedule::draw_free;
   Schedule schedule = draw(random, has_tiering(scenario) ? tiering_faults() : std::vector<FaultKind>());
@@ -100,12 +109,14 @@ class Simulation {
                  cluster_.broker_addresses()} {
     if (has_free_faults(scenario)) prepare_free_faults();
     if (has_tiering(scenario)) cluster_.layout.store = std::make_shared<Disk>();
+    is_undamaged_ = is_undamaged(scenario);
     has_standby_ = has_standby(scenario);
     undeletes_ = has_standby_ && scenario.seed % 1'000'000 >= 750'000;
     if (has_link(scenario) && !has_standby_) link_.emplace(cluster_, context_, random_.branch("link"));
   }
 
   void run() {
+    if (is_undamaged_) return run_undamaged_seed(cluster_, schedule_, random_.branch("undamaged"));
     if (undeletes_) return run_undelete_seed(cluster_, schedule_, random_.branch("undelete"));
     if (has_standby_) return run_standby_seed(cluster_, schedule_, destination_schedule_, random_.branch("standby"));
     link_ ? choose_linked_workloads() : choose_workloads();
@@ -213,6 +224,7 @@ class Simulation {
   bool is_healed_ = false;
   bool has_standby_ = false;
   bool undeletes_ = false;
+  bool is_undamaged_ = false;
 };
 
 }  // namespace

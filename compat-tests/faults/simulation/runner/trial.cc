@@ -38,6 +38,7 @@ ssize_t capture_output(void* /*cookie*/, const char* bytes, std::size_t size) {
     const std::size_t begin = pending.starts_with("[20") ? pending.find("] ") + 2 : 0;
     last_output = pending.substr(begin, end - begin);
     note(last_output);
+    if (journal().on_output) journal().on_output(last_output);
     pending.erase(0, end + 1);
   }
   return static_cast<ssize_t>(size);

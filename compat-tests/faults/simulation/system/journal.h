@@ -24,6 +24,7 @@ struct Journal {
   std::string timeline;
   std::string log;
   std::uint64_t digest = 0;
+  std::function<void(std::string_view line)> on_output;  // Gets what the processes print, without the time.
   std::function<void(std::string_view rule, std::string_view details)> on_violation;  // Must not return.
 };
 

@@ -29,6 +29,11 @@ bool Network::draw_is_delivered(const Machine& from, const Machine& to) {
   return to.has_power && used.cuts == 0 && (used.losing_packets == 0 || scheduler().random.percent(80));
 }
 
+PortFilter Network::filter_of(const Machine& machine, std::uint16_t port) const {
+  const auto found = filters.find({machine.address, port});
+  return found != filters.end() ? found->second : PortFilter();
+}
+
 Duration Network::draw_delay(const Machine& from, const Machine& to) {
   return scheduler().random.between(10us, &from == &to ? 30us : delay_max + link(from, to).added_delay);
 }

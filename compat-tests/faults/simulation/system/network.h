@@ -25,6 +25,12 @@ struct Link {
   Duration time_per_byte = 1ns;
 };
 
+// A firewall in front of one port of a machine.  These are counts too.
+struct PortFilter {
+  int dropping = 0;   // All packets of other machines are dropped.
+  int rejecting = 0;  // New connections of other machines are refused.
+};
+
 // The machines, their names, and the links between them.
 class Network {
  public:
@@ -37,6 +43,7 @@ class Network {
   Link& link(const Machine& from, const Machine& to) { return links_[std::uint64_t{from.address} << 32 | to.address]; }
   // Returns whether a packet that is sent now arrives.
   bool draw_is_delivered(const Machine& from, const Machine& to);
+  PortFilter filter_of(const Machine& machine, std::uint16_t port) const;
   Duration draw_delay(const Machine& from, const Machine& to);
 
   std::shared_ptr<Socket> make_socket(Machine& machine);
@@ -46,6 +53,7 @@ class Network {
 
   std::map<std::string, std::vector<std::uint32_t>> names;
   std::map<std::pair<std::uint32_t, std::uint16_t>, Socket*> listeners;
+  std::map<std::pair<std::uint32_t, std::uint16_t>, PortFilter> filters;  // By address and port.
   Time last_unknown_address = -1h;  // A look-up has failed, and the process has never had the name's present address.
   Duration delay_max = 500us;
   std::size_t buffer_bytes = 64 << 10;  // For each direction at each socket.

@@ -53,6 +53,11 @@ Outcome Socket::connect(std::uint32_t address, std::uint16_t port) {
   return -EINPROGRESS;
 }
 
+bool Socket::is_blocked() const {
+  if (is_silenced_ || network().filters.empty() || remote_ == &machine_) return is_silenced_;
+  return network().filter_of(machine_, port_).dropping + network().filter_of(*remote_, remote_port_).dropping > 0;
+}
+
 void Socket::deliver_syn() {
   const Link& link = network().link(machine_, *remote_);
   if (link.dropping_syns > 0 || !draw_reaches_peer() || !draw_hears_peer()) {
@@ -60,7 +65,8 @@ void Socket::deliver_syn() {
     return waited < kConnectTimeout ? schedule(waited + kFirstSynPause, &Socket::deliver_syn) : abort(ETIMEDOUT);
   }
   const auto listener = network().listeners.find({remote_->address, remote_port_});
-  if (link.refusing > 0 || listener == network().listeners.end()) return abort(ECONNREFUSED);
+  const bool is_rejected = remote_ != &machine_ && network().filter_of(*remote_, remote_port_).rejecting > 0;
+  if (link.refusing > 0 || is_rejected || listener == network().listeners.end()) return abort(ECONNREFUSED);
   const std::shared_ptr<Socket> peer = network().make_socket(*remote_);
   peer->remote_ = &machine_;
   peer->port_ = remote_port_;

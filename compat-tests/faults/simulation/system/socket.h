@@ -73,8 +73,9 @@ class Socket final : public OpenFile, public std::enable_shared_from_this<Socket
   void deliver_segments();
   void retransmit_later();
   void probe_peer();
-  bool draw_reaches_peer() { return !is_silenced_ && network().draw_is_delivered(machine_, *remote_); }
-  bool draw_hears_peer() { return !is_silenced_ && network().draw_is_delivered(*remote_, machine_); }
+  bool is_blocked() const;
+  bool draw_reaches_peer() { return !is_blocked() && network().draw_is_delivered(machine_, *remote_); }
+  bool draw_hears_peer() { return !is_blocked() && network().draw_is_delivered(*remote_, machine_); }
 
   Machine& machine_;
   Machine* remote_ = nullptr;
