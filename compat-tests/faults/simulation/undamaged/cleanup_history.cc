@@ -58,17 +58,13 @@ void CleanupHistory::follow() {
   const std::size_t undeleted = server::topics_with_prefix(*image_, topic_ + "-undeleted").size();
   if (std::exchange(undeleted_topics_, undeleted) < undeleted)
     for (Period& period : periods_)
-      if (period.end > now() && period.cause == Cause::dynamic_change) period.cause = Cause::other;
-  if (topic == nullptr) return;
-  const server::Replicas& replicas = topic->partition(PartitionId{0})->replicas;
-  if (!std::ranges::all_of(replicas_, [&](NodeId broker) { return server::contains(replicas, broker); }))
-    last_removal_of_replica = now();
-  replicas_ = replicas;
+      if (period.end > now()) period.cause = Cause::other;
 }
 
 void CleanupHistory::follow_rules(bool exists) {
   const bool has_returned =
       exists && !periods_.empty() && image_->topics.find(server::StoredTopicView{topic_}) == nullptr;
+  if (has_returned) last_return_ = now();
   for (int broker = 1; broker <= cluster_.layout.brokers; ++broker) {
     const CleanupRule rule = CleanupRule::of(cluster_, topic_, broker);
     Period next{.broker = broker, .rule = rule, .begin = now()};
@@ -78,11 +74,10 @@ void CleanupHistory::follow_rules(bool exists) {
       if (exists && present->rule == rule) continue;
       present->replaced_at = cluster_.image->last_offset;
       next.former = present->rule;
-      if (files_.at(broker) == cluster_.layout.own.at(broker) && next.former.deletes)
-        next.cause = Cause::dynamic_change;
+      const bool has_same_file = files_.at(broker) == cluster_.layout.own.at(broker);
+      if (next.former.deletes) next.cause = has_same_file ? Cause::dynamic_change : Cause::change_of_file;
     }
     if (!exists) continue;
-    if (has_returned) next.cause = Cause::return_of_topic;
     may_be_compacted |= rule.compacts;
     may_have_expired |= rule.expires(0, now());
     periods_.push_back(next);
@@ -100,9 +95,11 @@ Promise CleanupHistory::promise_for(std::int64_t timestamp, Time sent, Time ackn
 
 Promise CleanupHistory::promise_during(const Period& period, std::int64_t timestamp, Time acknowledged) const {
   if (period.begin <= acknowledged) return Promise::none;
-  if (period.cause == Cause::return_of_topic) return period.rule.limits_bytes ? Promise::none : Promise::in_topic;
-  if (period.cause != Cause::dynamic_change || period.former.expires(timestamp, now())) return Promise::none;
-  return period.begin > protected_since ? Promise::in_topic : Promise::in_topic_or_undeleted;
+  if (acknowledged < last_return_ && last_return_ <= period.begin && !period.rule.limits_bytes)
+    return Promise::in_topic;
+  if (period.cause == Cause::other || period.former.expires(timestamp, now())) return Promise::none;
+  const bool is_rejected = period.cause == Cause::dynamic_change && period.begin > protected_since;
+  return is_rejected ? Promise::in_topic : Promise::in_topic_or_undeleted;
 }
 
 bool CleanupHistory::keeps_everything() const {

@@ -43,11 +43,10 @@ class CleanupHistory {
   bool may_have_expired = false;
   bool do_policies_differ = false;
   Time protected_since = kNever;
-  Time last_removal_of_replica = -1h;
 
  private:
   // How a rule has come into force.
-  enum class Cause : std::uint8_t { other, dynamic_change, return_of_topic };
+  enum class Cause : std::uint8_t { other, dynamic_change, change_of_file };
 
   struct Period {
     int broker = 0;
@@ -67,7 +66,7 @@ class CleanupHistory {
   std::vector<Period> periods_;
   server::MetadataImagePtr image_;
   std::map<int, Settings> files_;
-  server::Replicas replicas_;
+  Time last_return_ = -1h;  // Of the whole topic.
   std::size_t undeleted_topics_ = 0;
 };
 

@@ -99,14 +99,6 @@ bool TableHistory::may_be_compacted(const Record& record, std::int64_t offset) c
          (record.value.empty() || offset < last_offsets_.at(record.key) || uncertain_keys_.contains(record.key));
 }
 
-// A broker that gives up its replica also gives up the removed records in its first segment.
-Promise TableHistory::promise_for(const Batch& batch, std::int64_t offset, Promise of_retention) const {
-  const Promise promise =
-      std::max(of_retention, offset < deleted_end ? Promise::in_topic_or_undeleted : Promise::in_topic);
-  const bool has_moved = cleanup_.last_removal_of_replica > batch.sent;
-  return promise == Promise::in_topic_or_undeleted && has_moved ? Promise::none : promise;
-}
-
 std::optional<std::string> TableHistory::find_fault(const LogRange& replica,
                                                     const std::map<std::int64_t, Record>& undeleted) const {
   auto next = replica.records.begin();
@@ -130,7 +122,8 @@ std::optional<std::string> TableHistory::find_fault(const LogRange& replica,
           !uncertain_keys_.contains(sent.key))
         return fault("has a former value, but not the tombstone of");
       if (may_be_compacted(sent, offset)) continue;
-      const Promise promise = promise_for(batch, offset, of_retention);
+      const Promise promise =
+          std::max(of_retention, offset < deleted_end ? Promise::in_topic_or_undeleted : Promise::in_topic);
       if (promise == Promise::in_topic) return fault("lacks");
       if (promise == Promise::in_topic_or_undeleted && found == nullptr) return fault("has not got back");
     }

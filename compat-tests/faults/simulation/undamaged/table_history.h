@@ -26,8 +26,6 @@ class TableHistory {
   std::optional<std::string> find_fault(const LogRange& replica, const std::map<std::int64_t, Record>& undeleted) const;
 
   std::int64_t acknowledged_end() const { return batches_.empty() ? 0 : batches_.back().end(); }
-  // Returns whether an undelete has to return the removed records, or may find them incomplete.
-  bool is_undelete_promised() const { return cleanup_.last_removal_of_replica < 0s; }
 
   std::int64_t deleted_end = 0;  // The highest offset of a DeleteRecords, also of one without a response.
 
@@ -46,7 +44,6 @@ class TableHistory {
   Record draw_key();
   int draw_gap();
   std::int64_t draw_timestamp();
-  Promise promise_for(const Batch& batch, std::int64_t offset, Promise of_retention) const;
   bool may_be_compacted(const Record& record, std::int64_t offset) const;
 
   const PartitionName partition_;

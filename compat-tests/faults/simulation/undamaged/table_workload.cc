@@ -124,10 +124,9 @@ bool TableWorkload::undelete(std::string_view kind) {
   if (!listed) return false;
   for (const auto& row : listed->at("deletions").as_array()) {
     if (std::string_view(row.at("kind").as_string()) != kind) continue;
-    const bool accepts_loss = kind == "records" && !history.is_undelete_promised();
-    const bool is_empty = row.at("offset_count") == 0 && (accepts_loss || row.at("problem").as_string().empty());
+    const bool is_empty = row.at("offset_count") == 0 && row.at("problem").as_string().empty();
     if (kind == "records" && is_empty) continue;
-    if (!call("undelete", {.id = std::string(row.at("id").as_string()), .accepts_loss = accepts_loss})) return false;
+    if (!call("undelete", {.id = std::string(row.at("id").as_string())})) return false;
     ++returns_;
   }
   return true;
