@@ -19,6 +19,7 @@
 #include "server/process/stall_watch.h"
 #include "server/replica/encryption/key_slots.h"
 #include "server/replica/partitions/clean_stop.h"
+#include "server/replica/partitions/remains_keeper.h"
 #include "server/runtime/log.h"
 #include "server/runtime/stop_signals.h"
 #include "server/tenancy/quota/client_quota_manager.h"
@@ -126,6 +127,7 @@ ConfigResult<> BrokerServer::open_tiering(const Services& services) {
   tiering_ = std::make_unique<Tiering>(std::move(dependencies), std::move(*settings), dialer);
   services_.tiering = tiering_.get();
   replicas_.set_remote_logs(*tiering_);
+  replicas_.remains().store = tiering_->kept_store(logs_->disk());
   shared_.publisher.subscribe(*tiering_);
   return {};
 }
@@ -149,7 +151,8 @@ BrokerServer::BrokerServer(SharedServer& shared, ControllerChannel& controller, 
       replicas_(*shared.shards.front(), hosted_, *logs_, shared.pool, shared.config, shared.broker_security,
                 replica_events()),
       log_reporter_(shared.config->node_id, hosted_, controller, lifecycle_),
-      isolation_(*shared.config, hosted_, shared.publisher, lifecycle_),
+      isolation_(*shared.config, hosted_, shared.publisher, lifecycle_,
+                 make_dialer(*shared.shards.front(), "isolation")),
       scrubber_(*shared.config, hosted_),
       fetcher_(hosted_, static_cast<std::size_t>(shared.config->max_incremental_fetch_session_cache_slots),
                std::hash<Uuid>{}(Uuid::random())),
@@ -264,6 +267,7 @@ Task<ConfigResult<>> BrokerServer::start(std::vector<Endpoint> advertised) {
 }
 
 Task<ConfigResult<>> BrokerServer::unfence() {
+  co_await links_->report_defaults();  // A lower retention needs its notes before this broker leads.
   const auto unfenced = co_await lifecycle_.unfence();
   if (!unfenced) co_return unfenced;
   Shard::current()->tasks().spawn("heartbeats", lifecycle_.keep_alive());

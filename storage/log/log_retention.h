@@ -35,8 +35,10 @@ class LogRetention {
   // Raises the log start offset to the first local segment, when tiering is turned off.
   void drop_remote_part();
 
-  // Adds all records below the log start to the kept log of LogConfig::kept_id, and returns its end.
-  Task<Result<Offset>> complete_kept_log();
+  // Adds all records below the log start to the newest kept log.  After `closes` that takes no more records.
+  Task<Result<void>> complete_kept_log(bool closes);
+  // Calls add_fetched_segment() while this log does not change the kept one.
+  Task<Result<void>> fill_kept_log(std::string directory, Offset begin, Offset end);
 
   // --- for a log whose size counts against a limit
 
