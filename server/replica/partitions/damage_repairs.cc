@@ -18,6 +18,26 @@ constexpr std::chrono::seconds kRestorePause{1};
 constexpr std::chrono::seconds kPauseForAbsentSource{3};
 constexpr int kAttemptsBeforeRecopy = 30;
 
+// Raises the high watermark of a follower over the batches that its leader has committed too.  Two logs that have the
+// same leader epoch at an offset agree up to there (KIP-101).
+Task<void> confirm_committed_batches(OtherReplicas& others, Partition& partition) {
+  const auto log = partition.shared_log();
+  for (Offset next = log->high_watermark(); next < log->log_end_offset();) {
+    const auto fetched = co_await others.fetch(partition, partition.state().leader(), next);
+    ByteView rest = fetched.batches;
+    if (partition.is_stopped() || partition.state().is_leader() || !wire::BatchView::parse(rest)) co_return;
+    for (auto batch = wire::BatchView::parse(rest); batch; batch = wire::BatchView::parse(rest)) {
+      const Offset end = std::min(batch->end_offset(), log->log_end_offset());
+      if (end <= next || fetched.high_watermark < end ||
+          log->leader_epochs().epoch_for_offset(end + -1) != batch->leader_epoch())
+        co_return;
+      log->set_high_watermark(std::max(log->high_watermark(), end));
+      next = end;
+      rest = rest.subspan(batch->size_bytes());
+    }
+  }
+}
+
 }  // namespace
 
 void DamageRepairs::begin_repair(Partition& partition) {
@@ -36,6 +56,7 @@ void DamageRepairs::begin_check_of_leader(Partition& partition, Offset from) {
 
 Task<void> DamageRepairs::check_leader(std::shared_ptr<Partition> partition, Offset from) {
   const bool is_intact = co_await others_.has_intact_records(*partition, partition->state().leader(), from);
+  if (is_intact) co_await confirm_committed_batches(others_, *partition);
   if (!is_intact) co_await pauses_.sleep(kRestorePause);
   partition->recopier().end_check(is_intact);
 }
