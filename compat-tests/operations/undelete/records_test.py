@@ -167,6 +167,19 @@ class Records(Keeping):
         logs.delete_records(side, "orders", 6)
         self.assertEqual(self.undeleted("orders"), expected(range(6)))
 
+    def test_a_wrong_retention_is_undone_across_a_move(self) -> None:
+        side = self.start(2)
+        side.muir("topic", "create", "orders", "-p", "1", "-r", "1")
+        m.set_settings(side, m.TOPIC, "orders", {"retention.ms": "1"})
+        first = side.leader("orders").node_id
+        self.write("orders", 3)
+        self.starts_at("orders", 6)
+        self.reassign("orders", [3 - first])
+        side.end("orders")
+        self.write("orders", 2)
+        self.starts_at("orders", 10)
+        self.assertEqual(self.undeleted("orders"), expected(range(10)))
+
     def test_removed_records_return_after_the_deletion_of_their_topic(self) -> None:
         side = self.start()
         side.create_topic("orders")

@@ -487,6 +487,9 @@ Task<void> ReplicaManager::reconfigure(const MetadataImage& image, const Metadat
   } else {
     for (const Uuid& id : changed_copies(*changes))
       if (const TopicImage* topic = image.topics.find(id)) topics.push_back(topic);
+    for (const Uuid& id : changes->changed_topics)
+      if (const TopicImage* topic = image.topics.find(id); topic != nullptr && note_for_records(image, *topic))
+        topics.push_back(topic);
     for (const auto& [id, name] : changed_deletions(*changes))
       for (const TopicImage* topic : {image.topics.find(StoredTopicView(name)), image.topics.find(id)})
         if (topic != nullptr) topics.push_back(topic);

@@ -62,13 +62,18 @@ void add_deletion_settings(const MetadataImage& image, const Uuid& topic_id, sto
     if (own->is_of_records()) config.retention_bytes = -1;
   }
   Retention former = config.cleanup_delete ? Retention{config.retention_ms, config.retention_bytes} : Retention();
-  for (const DeletionNote& note : notes_of_records(image, *topic)) {
+  const std::vector<DeletionNote> notes = notes_of_records(image, *topic);
+  for (const DeletionNote& note : notes) {
     if (!config.kept_id.is_zero()) config.former_kept_ids.push_back(config.kept_id);
     config.kept_id = note.has_returned ? kZeroUuid : note.id;
     if (!note.has_returned) former = former.at_least(note.former_retention());
   }
   config.former_retention_ms = former.ms;
   config.former_retention_bytes = former.bytes;
+  // No replica could return all records of the last note, so they stay until the controller has added the next one.
+  if (config.kept_id.is_zero() || fits_partitions(notes.back(), *topic)) return;
+  config.retention_ms = former.ms;
+  config.retention_bytes = former.bytes;
 }
 
 void add_former_defaults(const MetadataImage& image, const TopicImage& topic, NodeId self, storage::LogConfig& config) {
