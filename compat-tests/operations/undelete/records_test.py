@@ -58,7 +58,8 @@ class Records(Keeping):
         return [value for row in rows for value in self.values(row["new_name"])]
 
     def reassign(self, name: str, replicas: list[int]) -> None:
-        m.ask(self.side, "AlterPartitionReassignments", topics=[{"name": name, "partitions": [{"partition_index": 0, "replicas": replicas}]}])
+        partitions = [{"partition_index": 0, "replicas": replicas}]
+        m.ask(self.side, "AlterPartitionReassignments", topics=[{"name": name, "partitions": partitions}])
         m.becomes(lambda: [node.node_id for node in self.side.nodes if logs.folder_of(node, name).exists()], replicas)
 
     def add_disk(self, node: Node) -> pathlib.Path:

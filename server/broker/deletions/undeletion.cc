@@ -64,9 +64,12 @@ bool choose_records(const DeletionNote::Partition& partition, std::vector<KeptLo
     return std::tuple(log.end, -log.start, log.is_whole, log.aborted.has_value());
   });
   const KeptLog best = logs.front();
-  // A replica that has left may have older records than the ones that have come.
-  const bool has_all = std::ranges::none_of(
-      logs, [&](const KeptLog& log) { return log.is_whole && log.start < std::min(log.end, best.start); });
+  // A replica that has come later, to this broker or this disk, may lack older records.  One that has been there has
+  // all of them, even if a follower that lagged begins earlier.
+  const bool has_come = !contains(partition.replicas, NodeId{best.broker});
+  const bool has_all = std::ranges::none_of(logs, [&](const KeptLog& log) {
+    return (has_come || log.broker == best.broker) && log.is_whole && log.start < std::min(log.end, best.start);
+  });
   std::set<std::int32_t> brokers;
   std::vector<KeptLog> same;
   for (const KeptLog& log : logs) {
