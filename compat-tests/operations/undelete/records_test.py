@@ -58,7 +58,8 @@ class Records(Keeping):
         return [value for row in rows for value in self.values(row["new_name"])]
 
     def reassign(self, name: str, replicas: list[int]) -> None:
-        m.ask(self.side, "AlterPartitionReassignments", topics=[{"name": name, "partitions": [{"partition_index": 0, "replicas": replicas}]}])
+        partitions = [{"partition_index": 0, "replicas": replicas}]
+        m.ask(self.side, "AlterPartitionReassignments", topics=[{"name": name, "partitions": partitions}])
         m.becomes(lambda: [node.node_id for node in self.side.nodes if logs.folder_of(node, name).exists()], replicas)
 
     def add_disk(self, node: Node) -> pathlib.Path:
@@ -166,6 +167,19 @@ class Records(Keeping):
         log_dirs.wait_until_in(side.nodes[0].address, {("orders", 0): target}, 60)
         logs.delete_records(side, "orders", 6)
         self.assertEqual(self.undeleted("orders"), expected(range(6)))
+
+    def test_a_wrong_retention_is_undone_across_a_move(self) -> None:
+        side = self.start(2)
+        side.muir("topic", "create", "orders", "-p", "1", "-r", "1")
+        m.set_settings(side, m.TOPIC, "orders", {"retention.ms": "1"})
+        first = side.leader("orders").node_id
+        self.write("orders", 3)
+        self.starts_at("orders", 6)
+        self.reassign("orders", [3 - first])
+        side.end("orders")
+        self.write("orders", 2)
+        self.starts_at("orders", 10)
+        self.assertEqual(self.undeleted("orders"), expected(range(10)))
 
     def test_removed_records_return_after_the_deletion_of_their_topic(self) -> None:
         side = self.start()
