@@ -177,8 +177,8 @@ void Invariants::check_leader(const Incarnation& incarnation, const server::Part
 void Invariants::check_replica(const Node& node, const server::Partition& partition) {
   const TopicPartition key = key_of(partition);
   if (cluster_.on_replica)
-    cluster_.on_replica({node.id(), key, partition.state().partition_epoch(), partition.log().high_watermark(),
-                         partition.log().log_end_offset()});
+    cluster_.on_replica({node.id(), key, partition.state().partition_epoch(), partition.log().log_start_offset(),
+                         partition.log().high_watermark(), partition.log().log_end_offset()});
   const CommittedEnd& committed = committed_[key];
   const auto* const registration = cluster_.image->topics.find(key.first, key.second);
   if (registration == nullptr || registration->partition_epoch < committed.partition_epoch) return;

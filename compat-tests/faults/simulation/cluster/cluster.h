@@ -30,6 +30,7 @@ struct ReplicaState {
   NodeId broker;
   TopicPartition partition;
   std::int32_t partition_epoch = 0;
+  Offset start{0};
   Offset high_watermark{0};
   Offset end{0};
 };

@@ -1,28 +1,33 @@
 #include "compat-tests/faults/simulation/undamaged/erased_replicas.h"
 
-#include <fmt/format.h>
+#include <algorithm>
 
-#include "compat-tests/faults/simulation/system/journal.h"
+#include <fmt/format.h>
 
 namespace muir::simulation {
 
-void ErasedReplicas::check(const ReplicaState& state) {
+std::optional<std::string> ErasedReplicas::check(const ReplicaState& state) {
   const auto* const registration = cluster_.image->topics.find(state.partition.first, state.partition.second);
-  if (registration == nullptr || !server::contains(registration->replicas, state.broker)) return;
+  if (registration == nullptr || !server::contains(registration->replicas, state.broker)) return std::nullopt;
   Progress& progress = replicas_[{state.partition, state.broker}];
   progress.last_epoch = registration->partition_epoch;
-  if (state.partition_epoch < progress.first_epoch) return;
+  if (progress.name.empty())
+    progress.name = fmt::format("{}-{}", cluster_.image->topics.find(state.partition.first)->name.name,
+                                state.partition.second.value);
+  if (state.partition_epoch < progress.first_epoch) return std::nullopt;
+  std::optional<std::string> erased;
   if (state.end < progress.high_watermark) {
     if (!may_have_missed_deletions(state.partition, progress))
-      violation("erased replica",
-                fmt::format("{}-{} on {} had the high watermark {}, and ends at {}",
-                            cluster_.image->topics.find(state.partition.first)->name.name, state.partition.second.value,
-                            this_process().name(), progress.high_watermark.value, state.end.value));
+      erased = fmt::format("{} had the high watermark {}, and ends at {}", progress.name, progress.high_watermark.value,
+                           state.end.value);
     progress.high_watermark = Offset{0};
   }
-  progress.high_watermark = std::max(progress.high_watermark, std::min(state.high_watermark, state.end));
+  // An empty log has nothing to erase.  It goes back if its leader's log starts within a batch.
+  if (state.start < state.end)
+    progress.high_watermark = std::max(progress.high_watermark, std::min(state.high_watermark, state.end));
   const auto committed = cluster_.committed.find(state.partition);
   if (committed == cluster_.committed.end() || committed->second.offset <= state.end) progress.last_complete = now();
+  return erased;
 }
 
 void ErasedReplicas::follow_image() {
@@ -30,11 +35,28 @@ void ErasedReplicas::follow_image() {
     const auto* const registration = cluster_.image->topics.find(replica.first.first, replica.first.second);
     if (registration != nullptr) progress.last_epoch = registration->partition_epoch;
     if (registration == nullptr || !server::contains(registration->replicas, replica.second))
-      progress = {.first_epoch = progress.last_epoch + 1, .last_epoch = progress.last_epoch};
+      progress = {.name = progress.name,
+                  .was_removed = true,
+                  .first_epoch = progress.last_epoch + 1,
+                  .last_epoch = progress.last_epoch};
   }
 }
 
+bool ErasedReplicas::may_begin_again(std::string_view partition, NodeId broker) const {
+  return std::ranges::any_of(replicas_, [&](const auto& one) {
+    return one.first.second == broker && one.second.name == partition &&
+           may_have_missed_deletions(one.first.first, one.second);
+  });
+}
+
+bool ErasedReplicas::was_removed(std::string_view partition, NodeId broker) const {
+  return std::ranges::any_of(replicas_, [&](const auto& one) {
+    return one.first.second == broker && one.second.name == partition && one.second.was_removed;
+  });
+}
+
 bool ErasedReplicas::may_have_missed_deletions(const TopicPartition& partition, const Progress& progress) const {
+  if (cluster_.image->topics.find(partition.first) == nullptr) return false;
   const std::string& topic = cluster_.image->topics.find(partition.first)->name.name;
   const server::DynamicConfigs& settings = cluster_.image->configs.of({server::ConfigResourceType::TOPIC, topic});
   const auto retention = settings.find("delete.retention.ms");

@@ -1,6 +1,9 @@
 #pragma once
 
 #include <map>
+#include <optional>
+#include <set>
+#include <string>
 #include <utility>
 
 #include "compat-tests/faults/simulation/cluster/cluster.h"
@@ -13,12 +16,19 @@ class ErasedReplicas {
  public:
   explicit ErasedReplicas(const Cluster& cluster) : cluster_(cluster) {}
 
-  void check(const ReplicaState& state);
+  // Returns what the replica has erased.
+  std::optional<std::string> check(const ReplicaState& state);
   // Notes the replicas that the cluster's image has removed.  Call it for each image.
   void follow_image();
 
+  // These take the name of a partition, such as "orders-0".
+  bool may_begin_again(std::string_view partition, NodeId broker) const;
+  bool was_removed(std::string_view partition, NodeId broker) const;
+
  private:
   struct Progress {
+    std::string name;
+    bool was_removed = false;
     Offset high_watermark{0};
     Time last_complete = now();    // It had all committed records then, or did not exist yet.
     std::int32_t first_epoch = 0;  // A broker with an earlier partition epoch has not learned of the last removal.

@@ -8,7 +8,6 @@
 #include "compat-tests/faults/simulation/system/network.h"
 #include "compat-tests/faults/simulation/undamaged/acks_one.h"
 #include "compat-tests/faults/simulation/undamaged/broker_settings.h"
-#include "compat-tests/faults/simulation/undamaged/erased_replicas.h"
 #include "compat-tests/faults/simulation/undamaged/false_alarms.h"
 #include "compat-tests/faults/simulation/undamaged/harmless_faults.h"
 #include "compat-tests/faults/simulation/undamaged/table_workload.h"
@@ -23,13 +22,12 @@ class BrokerSettingsWorkload final : public Workload {
   BrokerSettingsWorkload(const WorkloadContext& context, Random random)
       : context_(context), client_(context.bootstrap, random) {}
 
-  // These rates apply while a move throttles its topic.
+  // The first two rates apply while a move throttles its topic.
   void prepare() override {
+    Settings rates{{"leader.replication.throttled.rate", "2000"}, {"follower.replication.throttled.rate", "2000"}};
+    if (client_.random().percent(50)) rates["replica.alter.log.dirs.io.max.bytes.per.second"] = "100000";
     for (std::size_t index = 0; index < context_.brokers.size(); ++index)
-      client_.insist("set the rate of moves", [&] {
-        return alter_broker(
-            index, {{"leader.replication.throttled.rate", "2000"}, {"follower.replication.throttled.rate", "2000"}});
-      });
+      client_.insist("set the rate of moves", [&] { return alter_broker(index, rates); });
   }
 
   void run() override {
@@ -75,7 +73,7 @@ class UndamagedSeed {
 
   void run(const Schedule& faults) {
     journal().on_output = [this](std::string_view line) { alarms_.check_line(line); };
-    cluster_.on_replica = [this](const ReplicaState& state) { erased_.check(state); };
+    cluster_.on_replica = [this](const ReplicaState& state) { alarms_.check_replica(state); };
     cluster_.start_checked();
     this_process().start_thread([this] {
       for (;; cluster_.leader_changes.wait(now() + 200ms)) follow_cluster();
@@ -110,7 +108,6 @@ class UndamagedSeed {
     common["log.cleaner.backoff.ms"] = random.one_of({"500", "2000"});
     if (random.percent(50)) common.erase("replica.lag.time.max.ms");
     if (random.percent(40)) common["replica.fetch.max.bytes"] = "1000";
-    if (random.percent(50)) common["replica.alter.log.dirs.io.max.bytes.per.second"] = "100000";
     if (random.percent(25)) common["muir.log.scrub.interval.ms"] = "10000";
     // The file of a node that is only a controller says nothing about logs.
     const Settings file = draw_cleanup_of_file(random);
@@ -140,7 +137,7 @@ class UndamagedSeed {
 
   void follow_cluster() {
     acks_one_.follow_image();
-    erased_.follow_image();
+    alarms_.replicas.follow_image();
     if (now() >= next_look_at_files_) {
       alarms_.check_files();
       next_look_at_files_ = now() + 200ms;
@@ -148,8 +145,7 @@ class UndamagedSeed {
     for (TableWorkload& table : tables_) {
       table.cleanup.follow();
       alarms_.may_policies_differ |= table.cleanup.do_policies_differ;
-      if (table.cleanup.may_have_expired || table.history.deleted_end > 0)
-        alarms_.trimmed_partitions.insert(table.topic);
+      if (table.cleanup.may_have_expired || table.history.deleted_end > 0) alarms_.trimmed_topics.insert(table.topic);
       // Removed records return with their gaps, whatever the policy of their new topic is.
       for (const server::TopicImage* const topic : server::topics_with_prefix(*cluster_.image, table.topic))
         cluster_.committed[{topic->id, PartitionId{0}}].was_compacted |= table.cleanup.may_be_compacted;
@@ -160,7 +156,6 @@ class UndamagedSeed {
   CheckedCluster& cluster_;
   WorkloadContext context_{cluster_.broker_addresses(), {}, cluster_.broker_addresses()};
   FalseAlarms alarms_{cluster_};
-  ErasedReplicas erased_{cluster_};
   AcksOneWorkload acks_one_{cluster_, context_, random_.branch("acks=1")};
   BrokerSettingsWorkload settings_{context_, random_.branch("broker settings")};
   std::deque<TableWorkload> tables_;
