@@ -63,7 +63,7 @@ OffsetCheckpoint ends_at_clean_stop(Disk& disk, const std::string& log_dir, cons
     for (const auto& [name, watermark] : *watermarks) {
       if (!present.contains(name)) continue;
       Offset& end = ends.try_emplace(name, watermark).first->second;
-      end = std::max(end, watermark);
+      if (Offset{1} < watermark) end = std::max(end, watermark);  // A replica that was created empty stores 1.
     }
   }
   std::erase_if(ends, [](const auto& entry) { return entry.second <= Offset{0}; });

@@ -57,8 +57,9 @@ bool choose_logs(const DeletionNote::Partition& partition, std::vector<KeptLog>&
 // they can repair each other.
 bool choose_records(const DeletionNote::Partition& partition, std::vector<KeptLog>& logs,
                     const std::set<NodeId>& responding) {
+  const auto responds = [&](NodeId node) { return responding.contains(node); };
   if (logs.empty())
-    return std::ranges::any_of(partition.in_sync, [&](NodeId node) { return responding.contains(node); });
+    return std::ranges::any_of(partition.in_sync, responds) || std::ranges::all_of(partition.replicas, responds);
 
   std::ranges::stable_sort(logs, std::greater(), [](const KeptLog& log) {
     return std::tuple(log.end, -log.start, log.is_whole, log.aborted.has_value());

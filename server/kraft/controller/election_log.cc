@@ -106,11 +106,10 @@ void ElectionLog::note_leader(const TopicImage& topic, PartitionId index, const 
                   {partition_field(topic, index), field("former_leader", before.leader.value),
                    field("isr", text_of(after.isr)), field("elr", text_of(after.elr)), field("reason", reason)});
   }
-  // The only replica has no better one beside it, also after a crash.  A new replica can join the ISR and lead in
-  // one change.
+  // The only replica has no better one beside it, also after a crash.  A replica can join the ISR and lead in one
+  // change, which completes a reassignment.
   const bool is_clean = is_best_log || contains(before.isr, after.leader) || contains(before.elr, after.leader) ||
-                        (contains(before.adding_replicas, after.leader) &&
-                         after.leader_recovery_state == LeaderRecoveryState::RECOVERED) ||
+                        (before.has_leader() && after.leader_recovery_state == LeaderRecoveryState::RECOVERED) ||
                         (!has_copies && contains(before.last_known_elr, after.leader));
   const bool has_line = (is_clean ? elections_ : unclean_elections_).admits(now);
   const LogLevel usual = is_clean ? LogLevel::kInfo : LogLevel::kWarn;
