@@ -4,7 +4,36 @@
 
 #include <fmt/format.h>
 
+#include "wire/record/batch.h"
+
 namespace muir::simulation {
+namespace {
+
+bool has_batch_within(const Node& node, const std::string& partition, Offset begin, Offset end) {
+  for (const auto& [disk_name, disk] : node.machine().disks) {
+    const InodePtr directory = disk->find(partition);
+    if (!directory) continue;
+    for (const auto& [name, file] : directory->entries) {
+      ByteView rest = name.ends_with(".log") ? as_bytes(file->contents.cached()) : ByteView();
+      for (auto batch = wire::BatchView::parse(rest); batch; batch = wire::BatchView::parse(rest)) {
+        if (batch->base_offset() < end && begin < batch->end_offset()) return true;
+        rest = rest.subspan(batch->size_bytes());
+      }
+    }
+  }
+  return false;
+}
+
+// If its leader has compacted the last batches of a follower away, nothing shows that they have not diverged.
+bool is_compacted_on_leader(const Cluster& cluster, const TopicPartition& key, const std::string& name, Offset begin,
+                            Offset end) {
+  const NodeId leader = cluster.image->topics.find(key.first, key.second)->leader;
+  return leader != kNoNode && cluster.committed.at(key).was_compacted &&
+         &cluster.nodes.at(static_cast<std::size_t>(leader.value - 1)).machine() != &this_process().machine() &&
+         !has_batch_within(cluster.nodes.at(static_cast<std::size_t>(leader.value - 1)), name, begin, end);
+}
+
+}  // namespace
 
 std::optional<std::string> ErasedReplicas::check(const ReplicaState& state) {
   const auto* const registration = cluster_.image->topics.find(state.partition.first, state.partition.second);
@@ -17,7 +46,8 @@ std::optional<std::string> ErasedReplicas::check(const ReplicaState& state) {
   if (state.partition_epoch < progress.first_epoch) return std::nullopt;
   std::optional<std::string> erased;
   if (state.end < progress.high_watermark) {
-    if (!may_have_missed_deletions(state.partition, progress))
+    if (!may_have_missed_deletions(state.partition, progress) &&
+        !is_compacted_on_leader(cluster_, state.partition, progress.name, state.end, progress.high_watermark))
       erased = fmt::format("{} had the high watermark {}, and ends at {}", progress.name, progress.high_watermark.value,
                            state.end.value);
     progress.high_watermark = Offset{0};

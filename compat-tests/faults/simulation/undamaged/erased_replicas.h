@@ -11,7 +11,8 @@
 namespace muir::simulation {
 
 // Checks that no log ends below a high watermark that it has had, also after a restart.  Only a compacted log that has
-// been behind for delete.retention.ms may begin again.
+// been behind for delete.retention.ms may begin again, and a follower may cut a tail of which its leader has no batch
+// left.
 class ErasedReplicas {
  public:
   explicit ErasedReplicas(const Cluster& cluster) : cluster_(cluster) {}
