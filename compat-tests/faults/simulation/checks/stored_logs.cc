@@ -109,9 +109,13 @@ class ReplicaComparison {
 }  // namespace
 
 void compare_stored_logs(Cluster& cluster, const CommittedEnds& committed) {
-  for (const auto& [key, end] : committed) {
+  for (auto [key, end] : committed) {
     const server::TopicImage* const topic = cluster.image->topics.find(key.first);
     if (topic == nullptr || end.offset == Offset{0}) continue;
+    // A delayed request may have changed the policy while the nodes were stopping.
+    const server::DynamicConfigs& own =
+        cluster.image->configs.of({server::ConfigResourceType::TOPIC, topic->name.name});
+    end.was_compacted |= own.contains("cleanup.policy") && own.at("cleanup.policy").starts_with("compact");
     ReplicaComparison comparison(cluster, fmt::format("{}-{}", topic->name.name, key.second.value), end);
     for (const NodeId replica : topic->partition(key.second)->replicas) comparison.add(cluster.node(replica).machine());
   }

@@ -67,6 +67,7 @@ void ErasedReplicas::follow_image() {
     if (registration == nullptr || !server::contains(registration->replicas, replica.second))
       progress = {.name = progress.name,
                   .was_removed = true,
+                  .last_complete = registration == nullptr ? progress.last_complete : now(),  // It may be undeleted.
                   .first_epoch = progress.last_epoch + 1,
                   .last_epoch = progress.last_epoch};
   }

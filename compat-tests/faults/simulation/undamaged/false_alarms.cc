@@ -103,7 +103,7 @@ bool FalseAlarms::is_justified(std::string_view event, std::string_view line) co
       return std::ranges::any_of(trimmed_topics,
                                  [line](const std::string& topic) { return partition_of(line).starts_with(topic); });
     case AlarmCause::policies:
-      return may_policies_differ;
+      return may_policies_differ || !cluster_.outages.empty();  // A leader that cannot be reached confirms nothing.
   }
   return false;
 }
