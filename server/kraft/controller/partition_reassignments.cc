@@ -11,8 +11,11 @@
 #include <fmt/format.h>
 
 #include "server/kraft/controller/assignment.h"
+#include "server/kraft/controller/deletion_notes.h"
 #include "server/kraft/controller/record_batch.h"
+#include "server/kraft/controller/retention_settings.h"
 #include "server/kraft/controller/unclean_election.h"
+#include "server/metadata/protections.h"
 
 namespace muir::server {
 namespace {
@@ -105,8 +108,45 @@ ApiError reassign(const Reassigned& it, const std::vector<std::int32_t>& brokers
   return {};
 }
 
+// The defaults of a new broker may remove records that the present ones keep.  That is a change of the retention.
+class MovedRetention {
+ public:
+  explicit MovedRetention(const DecideContext& context) : context_(context), settings_(context) {}
+
+  ApiError admit(const TopicImage& topic, const PartitionRegistration& partition, const Replicas& target) {
+    const auto protection = protection_of(context_.image(), topic.name.name);
+    if (!protection && context_.settings.undelete_retention_ms == 0) return {};
+    const DynamicConfigs& own = settings_.own(topic);
+    const auto compacts = [&](NodeId broker) { return is_compacted(own, settings_.defaults(broker)); };
+    Retention present{0, 0};
+    for (const NodeId broker : partition.replicas)
+      present = present.at_least(retention_of(own, settings_.defaults(broker)));
+    for (const NodeId broker : without(target, partition.replicas)) {
+      if (context_.image().cluster.broker(broker) == nullptr) continue;
+      const bool is_lower = retention_of(own, settings_.defaults(broker)).is_below(present);
+      if (protection && (is_lower || (compacts(broker) && !std::ranges::all_of(partition.replicas, compacts))))
+        return {ErrorCode::POLICY_VIOLATION, fmt::format("The defaults of broker {} would remove records of {}. {}",
+                                                         broker.value, topic.name.name, *protection)};
+      if (is_lower) lowered_.insert(topic.id);
+    }
+    return {};
+  }
+
+  void write_notes(RecordBatch& records) const {
+    for (const Uuid& id : lowered_) {
+      const TopicImage& topic = *context_.image().topics.find(id);
+      note_deleted_records(context_, topic, settings_.highest(topic), context_.request.sender().name, records);
+    }
+  }
+
+ private:
+  const DecideContext& context_;
+  const RetentionSettings settings_;
+  std::set<Uuid> lowered_;
+};
+
 ApiError alter(const DecideContext& context, std::string_view name, const AlterRequest::ReassignablePartition& asked,
-               bool allow_factor_change, RecordBatch& records) {
+               bool allow_factor_change, MovedRetention& retention, RecordBatch& records) {
   const auto* topic = context.image().topics.find(StoredTopicView{name});
   if (topic == nullptr)
     return {ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, fmt::format("Unable to find a topic named {}.", name)};
@@ -115,7 +155,9 @@ ApiError alter(const DecideContext& context, std::string_view name, const AlterR
   if (partition == nullptr)
     return {ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, fmt::format("Unable to find partition {}:{}.", name, index.value)};
   const Reassigned it{context, *topic, *partition, index, records};
-  return asked.replicas ? reassign(it, *asked.replicas, allow_factor_change) : cancel(it);
+  if (!asked.replicas) return cancel(it);
+  const ApiError problem = retention.admit(*topic, *partition, replicas_of(*asked.replicas));
+  return problem.failed() ? problem : reassign(it, *asked.replicas, allow_factor_change);
 }
 
 void list_topic(const TopicImage& topic, const std::vector<PartitionId>& indexes, Decision<ListResponse>& decision) {
@@ -155,12 +197,13 @@ Decision<AlterResponse> decide_alter_partition_reassignments(const DecideContext
   response.error_message.reset();
   response.allow_replication_factor_change = request.allow_replication_factor_change;
   RecordBatch records;
+  MovedRetention retention(context);
   for (const auto& topic : request.topics) {
     auto& answered = response.responses.emplace_back();
     answered.name = topic.name;
     for (const auto& partition : topic.partitions) {
       const bool had_failed = records.problem().failed();
-      auto error = alter(context, topic.name, partition, request.allow_replication_factor_change, records);
+      auto error = alter(context, topic.name, partition, request.allow_replication_factor_change, retention, records);
       if (!had_failed && records.problem().failed()) error = records.problem();
       auto& result = answered.partitions.emplace_back();
       result.partition_index = partition.partition_index;
@@ -168,7 +211,16 @@ Decision<AlterResponse> decide_alter_partition_reassignments(const DecideContext
       result.error_message = decision.texts.keep(error.message);
     }
   }
-  decision.records = records.take();
+  RecordBatch notes;
+  retention.write_notes(notes);
+  if (const ApiError problem = notes.empty() ? ApiError() : problem_with_notes(notes, records); problem.failed()) {
+    response.error_code = problem.code;
+    response.error_message = decision.texts.keep(problem.message);
+    response.responses.clear();
+    return decision;
+  }
+  decision.records = notes.take();
+  std::ranges::move(records.take(), std::back_inserter(decision.records));
   return decision;
 }
 

@@ -168,6 +168,24 @@ TEST_F(RetentionChange, BrokersKeepTheFormerDefaultUntilAllTopicsHaveNotes) {
   for (int i = 0; i < kTopics; ++i) ASSERT_EQ(noted_ms(name(i)), std::vector{7 * kRetentionDayMs});
 }
 
+TEST_F(RetentionChange, AMoveToABrokerWithALowerDefaultIsAChangeOfTheRetention) {
+  const auto move_to = [this](std::vector<std::int32_t> brokers) {
+    wire::AlterPartitionReassignmentsRequest request;
+    auto& topic = request.topics.emplace_back();
+    topic.name = "audit";
+    topic.partitions.emplace_back().replicas = std::move(brokers);
+    return run(controller.alter_partition_reassignments(context(), request)).responses[0].partitions[0].error_code;
+  };
+  report_file(4, {{"log.retention.hours", "1"}});
+  protect();
+  EXPECT_EQ(move_to({4, 2}), wire::ErrorCode::POLICY_VIOLATION);
+  EXPECT_EQ(move_to({3, 2}), wire::ErrorCode::NONE);
+  EXPECT_TRUE(noted_ms().empty());
+  store({protections_resource("", false), {{"audit", std::nullopt}}});
+  EXPECT_EQ(move_to({4, 2}), wire::ErrorCode::NONE);
+  EXPECT_EQ(noted_ms(), std::vector{7 * kRetentionDayMs});
+}
+
 TEST_F(RetentionChange, ANewPartitionBeginsANewNote) {
   EXPECT_TRUE(alter({of_topic("retention.ms", "1")}));
   sweep();
