@@ -58,10 +58,12 @@ std::optional<Offset> GapSearch::missing_after(Offset base_offset) const {
 
 // Retention raises the start of the first epoch at once, and the checkpoint later.
 Result<bool> GapSearch::keep_lost_start(Offset first_epoch_start) {
-  Offset start = log_.config.is_tiered ? log_.segments.first()->base_offset() : first_epoch_start;
+  const Offset found_start = log_.segments.first()->base_offset();
+  // A log that was tiered has left its first segments to the store, which the mark allows.
+  const bool needs_trace = log_.config.is_tiered || (log_.mark.exists() && found_start <= log_.mark.skips_end());
+  Offset start = needs_trace ? found_start : first_epoch_start;
   if (!missing_.empty()) start = std::min(start, *missing_.begin());
   start = std::max(start, params_.log_start_offset);
-  const Offset found_start = log_.segments.first()->base_offset();
   if (found_start <= start) return false;
   if (has_offset_in(deleted_, start, found_start) && !has_offset_in(missing_, start, found_start)) return false;
   LogConfig config = log_.config;

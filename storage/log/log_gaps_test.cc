@@ -416,6 +416,13 @@ TEST_F(LostFilesOfTieredLog, TheFirstSnapshotIsRestoredFromALaterOne) {
   EXPECT_EQ(log->last_stable_offset(), Offset{23});
 }
 
+TEST_F(LostFilesOfTieredLog, TheEndOfTieringIsNoLossOfTheFirstSegments) {
+  config.is_tiered = config.uploads_segments = false;
+  open();
+  EXPECT_TRUE(log->gaps().all().empty());
+  EXPECT_EQ(log->log_start_offset(), Offset{18});
+}
+
 TEST_F(LostFilesOfTieredLog, TheChecksumShowsAWrongEpochOfUploadedRecords) {
   const ByteView epochs = as_bytes(std::string_view("0\n2\n0 0\n1 9\n"));
   disk.put("/data/t-0/leader-epoch-checkpoint", OwnedBytes(epochs.begin(), epochs.end()));

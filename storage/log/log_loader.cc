@@ -241,10 +241,11 @@ Result<void> LogLoader::load_segment(Offset base_offset, std::optional<Offset> n
   const bool is_trusted = params_.clean_shutdown || (next_base_offset && *next_base_offset <= params_.recovery_point);
   const bool is_resized = params_.finds_gaps && next_base_offset && log_.inventory.has_other_size(**segment);
   if (is_resized) gap_search_.suspect_end(*next_base_offset);
-  // A crash leaves incomplete indexes of the segments that were not synced.
+  // A crash leaves incomplete indexes of the segments that were not synced, and none during a compaction.
   const bool has_other_aborts = is_trusted && log_.inventory.has_other_aborts(**segment);
   const bool may_be_outdated = params_.finds_gaps && !log_.mark.exists();
-  if (is_resized || (is_trusted && !loaded) || (has_other_aborts && !may_be_outdated))
+  if (is_resized || (is_trusted && !loaded && (has_indexes || params_.clean_shutdown)) ||
+      (has_other_aborts && !may_be_outdated))
     mended(offset_file_name(base_offset, kIndexSuffix));
   if (!loaded || is_resized || has_other_aborts) loaded = rebuild_indexes(*segment);
   if (loaded) log_.segments.add(*segment);

@@ -173,7 +173,10 @@ Task<Result<std::size_t>> LogRetention::remove_first(std::size_t count) {
       if (synced) synced = co_await state_.disk.sync_directory(state_.directory);
       if (!synced) co_return synced.error();
     }
-    const auto unlisted = co_await state_.write_inventory(Offset{0}, state_.segments[count]->base_offset());
+    const Offset end = state_.segments[count]->base_offset();
+    Result<void> unlisted = ok();
+    if (state_.log_start_offset < end) unlisted = co_await state_.allow_skips_before(end);
+    if (unlisted) unlisted = co_await state_.write_inventory(Offset{0}, end);
     if (!unlisted) co_return unlisted.error();
   }
   SegmentKeeper keeper(state_);

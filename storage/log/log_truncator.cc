@@ -180,6 +180,7 @@ Task<Result<void>> LogTruncator::store_prefix(const LogPrefix& prefix) {
   state_.epochs.truncate_from_end(prefix.end_offset);
   state_.epochs.truncate_from_start(prefix.log_start_offset);
   auto done = co_await create_spare_files(state_);
+  if (done) done = co_await state_.allow_skips_before(prefix.end_offset);
   if (done) done = co_await state_.epochs.write();
   if (done) done = co_await state_.sync_names();
   if (done) done = co_await state_.snapshots.store(prefix.end_offset, prefix.producer_snapshot);

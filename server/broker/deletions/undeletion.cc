@@ -116,7 +116,7 @@ ReturnPlan plan_return(const DeletionNote& note, const std::vector<KeptLog>& log
     const bool is_fetching = std::ranges::any_of(chosen, &KeptLog::is_fetching);
     const bool is_complete =
         note.is_of_records() ? choose_records(partition, chosen, responding) : choose_logs(partition, chosen);
-    if (!chosen.empty()) plan.offset_count += chosen.front().end - chosen.front().start;
+    if (!chosen.empty()) plan.offset_count += std::max<std::int64_t>(chosen.front().end - chosen.front().start, 0);
     if (is_complete) continue;
     incomplete.push_back(index);
     plan.is_fetching |= is_fetching;

@@ -22,7 +22,8 @@ constexpr int kAttemptsBeforeRecopy = 30;
 // same leader epoch at an offset agree up to there (KIP-101).
 Task<void> confirm_committed_batches(OtherReplicas& others, Partition& partition) {
   const auto log = partition.shared_log();
-  for (Offset next = log->high_watermark(); next < log->log_end_offset();) {
+  const auto start = co_await others.offset_at(partition, partition.state().leader(), kEarliestTimestamp);
+  for (Offset next = std::max(log->high_watermark(), start.value_or(Offset{0})); next < log->log_end_offset();) {
     const auto fetched = co_await others.fetch(partition, partition.state().leader(), next);
     ByteView rest = fetched.batches;
     if (partition.is_stopped() || partition.state().is_leader() || !wire::BatchView::parse(rest)) co_return;

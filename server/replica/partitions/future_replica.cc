@@ -39,7 +39,10 @@ Task<Result<FutureReplica::Step>> FutureReplica::copy_from(std::shared_ptr<stora
 // What a follower does when its leader's log is not the continuation of its own (KIP-101, KIP-279).
 Task<Result<void>> FutureReplica::align(storage::Log& current) {
   const Offset end = log_->log_end_offset();
-  if (end < current.tiering().local_start_offset()) co_return co_await restart_like(current);
+  // A crash can take the log start of the original back to its checkpoint.
+  const Offset start = current.tiering().local_start_offset();
+  if (end < start || (!check_.is_done() && start < log_->tiering().local_start_offset()))
+    co_return co_await restart_like(current);
   if (may_hide_divergence(*log_, current.leader_epochs().latest_epoch().value_or(kNoEpoch), current.high_watermark())) {
     const Offset committed = co_await end_of_committed_batches(*log_);
     const auto truncated = co_await truncate_to(committed);

@@ -37,7 +37,8 @@ Task<Result<Prepared>> prepare_at_home(Partition& partition) {
   if (!may_write) co_return partition.failures().failed(*log, may_write.error());
   Prepared prepared{log->compactor().cleanable(), {}};
   const auto& registration = partition.state().registration();
-  prepared.log.keeps_deletions = registration.isr.size() < registration.replicas.size();
+  prepared.log.keeps_deletions =
+      registration.isr.size() < registration.replicas.size() || partition.mover().future() != nullptr;
   prepared.log.producers = log->compactor().active_producers();
   auto aborted =
       co_await log->reader().aborted_transactions(prepared.log.segments.front().base_offset, log->last_stable_offset());

@@ -53,6 +53,13 @@ void begin_recovery_checkpoint(LogDir& dir) {
              field("error", written.error().message()));
 }
 
+// Returns false for remains, and for a directory that a crash has left before it became that.
+bool has_unknown_records(storage::Disk& disk, const std::string& stray) {
+  const auto names = disk.list(stray).get();
+  const auto is_segment = [](const std::string& name) { return name.ends_with(storage::kLogSuffix); };
+  return !names || (std::ranges::any_of(*names, is_segment) && std::ranges::count(*names, storage::kRemainsFile) == 0);
+}
+
 // False if the system refuses it.
 bool start_thread(std::vector<std::thread>& threads, std::function<void()> work) {
   try {
@@ -205,8 +212,8 @@ Result<void> LogLoading::load(Dir& dir, const storage::FoundPartition& found) {
     return ok();
   }
   if (found.name.state == State::stray) {
-    const auto remains = manager_.disk_.status(found.path + "/" + std::string(storage::kRemainsFile)).get();
-    if (!remains || !*remains) log_warn("Ignored stray partition directory", field("dir", found.path));
+    if (has_unknown_records(manager_.disk_, found.path))
+      log_warn("Ignored stray partition directory", field("dir", found.path));
     return ok();
   }
   const auto topic_id = storage::read_partition_metadata(manager_.disk_, found.path).run_inline();

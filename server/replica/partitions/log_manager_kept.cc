@@ -3,6 +3,7 @@
 #include "server/replica/partitions/log_manager.h"
 #include "server/runtime/log.h"
 #include "storage/log/kept_logs.h"
+#include "storage/log/partition_metadata.h"
 
 namespace muir::server {
 namespace {
@@ -28,7 +29,7 @@ void LogManager::keep_loaded(const std::function<std::string(const Uuid&, const 
       log.set_high_watermark(entry.second.high_watermark);
       Result<std::string> renamed = std::string();
       if (logs == &futures_ || !log.keep(topic, false).run_inline()) {
-        log_warn("Cannot keep a deleted partition", field("dir", directory));
+        if (logs != &futures_) log_warn("Cannot keep a deleted partition", field("dir", directory));
         renamed = log.mark_deleted().run_inline();
       }
       deleted(directory, renamed ? *renamed : "", clock_.now());
@@ -57,6 +58,9 @@ Task<Result<std::optional<OpenedLog>>> LogManager::restore(Pool& pool, TopicIdPa
     const Offset start = mark->remote.empty() ? mark->start : mark->remote.back().end;
     const auto open = [&]() -> Result<std::unique_ptr<storage::Log>> {
       auto done = mark->remote.empty() ? ok() : storage::remove_kept_segments(disk_, path, start).run_inline();
+      // The name of the directory has the topic id too, and opening the log stores it again.
+      if (done && !storage::read_partition_metadata(disk_, path).run_inline())
+        done = disk_.remove(fmt::format("{}/{}", path, storage::kPartitionMetadataFile)).get();
       if (done) done = disk_.rename(path, live).get();
       if (done) done = disk_.sync_directory(managed->dir.path).get();
       if (!done) return done.error();

@@ -44,6 +44,9 @@ Task<OtherReplicas::Fetched> OtherReplicas::fetch(const Partition& partition, No
     if (data.error_code == wire::ErrorCode::NONE) co_return fetched;
     error = wire::name(data.error_code);
   }
+  // A follower without damage only compares its records with the leader's.
+  const auto log = partition.shared_log();
+  if (log->gaps().all().empty() && log->reader().corruption().file.empty()) co_return fetched;
   log_warn("Failed to fetch records for a repair", field("partition", partition.id().to_string()),
            field("replica", replica.value), field("offset", offset.value), field("error", error));
   co_return fetched;

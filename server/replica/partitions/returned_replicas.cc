@@ -59,7 +59,10 @@ void add_deletion_settings(const MetadataImage& image, const Uuid& topic_id, sto
   // What has returned stays as long as its note.  Removed records may be more than their topic had at any one time.
   if (const auto own = find_deletion(image, topic_id)) {
     config.retention_ms = -1;
-    if (own->is_of_records()) config.retention_bytes = -1;
+    if (own->is_of_records()) {
+      config.retention_bytes = -1;
+      config.cleanup_compact = false;
+    }
   }
   Retention former = config.cleanup_delete ? Retention{config.retention_ms, config.retention_bytes} : Retention();
   const std::vector<DeletionNote> notes = notes_of_records(image, *topic);
