@@ -2,9 +2,11 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "storage/disk/faulty_disk_testing.h"
 #include "storage/log/clean_shutdown_file.h"
 #include "storage/log/kept_logs.h"
 #include "storage/log/leader_epochs.h"
+#include "storage/log/log_mark.h"
 #include "storage/log/meta_properties.h"
 #include "storage/log/offset_checkpoint.h"
 #include "storage/log/partition_metadata.h"
@@ -14,6 +16,20 @@
 
 using namespace muir;
 using namespace muir::storage;
+
+namespace {
+
+void load_mark(std::string_view numbers) {
+  const ManualClock clock;
+  FaultyDisk disk(0, clock);
+  const std::string directory = "/d/t-0";
+  const std::string name = ".muir-mark." + std::string(numbers) + ".deleted";
+  LogMark mark(disk, directory);
+  mark.load({name});
+  CHECK(mark.exists() ? mark.name() == name : mark.skips_end() == kSkipsAnywhere);
+}
+
+}  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const ByteView bytes = std::as_bytes(std::span(data, size));
@@ -30,6 +46,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto properties = parse_meta_properties(text)) (void)format_meta_properties(*properties);
   (void)SegmentInventory::parse(text);
   (void)parse_kept_mark(text);
+  load_mark(text);
   (void)parse_clean_shutdown(text);
   (void)decode_producer_snapshot(bytes);
   (void)ResumePoint::parse(bytes);

@@ -82,7 +82,8 @@ class HealthyLogs(ClusterTest):
             self.assertEqual(COPIES_AGAIN in follower.log.read_text(), absence_ms > 0)
 
     def test_a_kill_of_one_node_with_a_topic_on_demand_is_no_alarm(self) -> None:
-        (node,) = self.start({"auto.create.topics.enable": "true", "default.replication.factor": "1", "min.insync.replicas": "1"}, [BOTH_ROLES]).nodes
+        settings = {"auto.create.topics.enable": "true", "default.replication.factor": "1", "min.insync.replicas": "1"}
+        (node,) = self.start(settings, [BOTH_ROLES]).nodes
         with contextlib.closing(Client(node.address)) as client:
             client.until(lambda response: response.topics[0].error_code == "NONE", "Metadata", 9,
                          topics=[{"name": "demanded"}], allow_auto_topic_creation=True)
