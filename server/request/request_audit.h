@@ -7,6 +7,7 @@
 
 #include "server/metadata/topic_name.h"
 #include "server/request/api_table.h"
+#include "wire/codec/error_code.h"
 
 // Tells the audit log what the clients of a broker or a proxy change, and what the operator's clients read (ADR 136).
 // All functions run on the shard of the request.

@@ -119,6 +119,7 @@ class UndamagedSeed {
   std::vector<Process*> start_applications() {
     Machine& machine = network().add_machine("clients");
     std::vector<Process*> applications;
+    applications.reserve(workloads_.size());
     for (const auto& [name, workload] : workloads_) {
       applications.push_back(&Process::start(machine, name, [this, &own = *workload] {
         own.prepare();
