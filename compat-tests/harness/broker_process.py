@@ -87,7 +87,9 @@ def wait_for_end(pid, seconds):
     except ProcessLookupError:
         return True
     try:
-        return bool(select.select([descriptor], [], [], seconds)[0])
+        ended = select.poll()  # select() fails for descriptors from 1,024 on.
+        ended.register(descriptor, select.POLLIN)
+        return bool(ended.poll(seconds * 1000))
     finally:
         os.close(descriptor)
 
