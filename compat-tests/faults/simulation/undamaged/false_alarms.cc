@@ -9,6 +9,8 @@
 namespace muir::simulation {
 namespace {
 
+constexpr Duration kOutageEffectMax = 20s;  // After its end.
+
 enum class AlarmCause : std::uint8_t {
   none,
   outage,
@@ -92,7 +94,9 @@ bool FalseAlarms::is_justified(std::string_view event, std::string_view line) co
     case AlarmCause::outage:
       return !is_serving || !cluster_.outages.empty();
     case AlarmCause::own_outage:
-      return had_outage;
+      return std::ranges::any_of(cluster_.outages, [&](const Outage& outage) {
+        return outage.node == node->id() && now() - kOutageEffectMax <= outage.end;
+      });
     case AlarmCause::long_absence:
       return replicas.may_begin_again(partition_of(line), node->id());
     case AlarmCause::missed_removal:

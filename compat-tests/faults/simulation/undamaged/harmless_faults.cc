@@ -16,6 +16,8 @@
 namespace muir::simulation {
 namespace {
 
+constexpr Duration kLoneCutLength = 24s;
+
 void add_outage(Fault& fault, NodeId node) {
   Outage& outage = fault.cluster.outages.emplace_back(Outage{node, now()});
   fault.at_end([&outage] { outage.end = now(); });
@@ -222,6 +224,7 @@ const std::vector<FaultKind> kPortFaults = {
 }  // namespace
 
 Schedule draw_harmless_faults(Random random) {
+  const bool begins_with_cut = random.branch("first cut").percent(20);
   std::vector<FaultKind> kinds;
   for (int left = random.between(2, 6); left > 0; --left) kinds.push_back(random.pick(kShortFaults));
   Schedule schedule{.length = random.between(35s, 50s), .has_short_faults = random.percent(50)};
@@ -235,6 +238,11 @@ Schedule draw_harmless_faults(Random random) {
     const FaultKind& kind = random.pick(kPortFaults);
     add(random.between(0s, schedule.length - 15s), kind);
   }
+  if (!begins_with_cut) return schedule;
+  // Other faults would change the leaders, and excuse what they lose.
+  for (Schedule::Entry& entry : schedule.entries) entry.after += kLoneCutLength;
+  schedule.length += kLoneCutLength / 2;
+  add(0s, kPortFaults.front());
   return schedule;
 }
 
