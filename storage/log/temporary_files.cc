@@ -34,8 +34,9 @@ Result<void> TemporaryFiles::remove_temporary_files() {
     return name.ends_with(kSwapSuffix) && offset_of_file(name).value_or(Offset{0}) >= first_cleaned;
   });
   if (!swaps) return swaps;
+  const std::string mark = log_.mark.name();
   // A snapshot of the metadata log that is being deleted is not ours.
-  const auto others = remove_files([mark = log_.mark.name()](const std::string& name) {
+  const auto others = remove_files([&mark](const std::string& name) {
     return name.ends_with(kCleanedSuffix) ||
            (name.ends_with(kDeletedSuffix) && !name.ends_with(".checkpoint.deleted") && name != mark);
   });
