@@ -53,10 +53,12 @@ struct LogManagerTest : ::testing::Test, testing::TestShards {
   }
 
   // A log that another start left behind: `records` records of partition 0.
-  void leave(const std::string& directory, int records) {
+  void leave(const std::string& directory, int records, Offset start = Offset{0}) {
     auto log = storage::Log::open(disk, {directory, {}, id_of(0).key.topic_id, true}, clock);
     ASSERT_TRUE(log) << log.error().message();
     for (int i = 0; i < records; ++i) append(**log);
+    (*log)->set_high_watermark(start);
+    ASSERT_TRUE((*log)->retention().increment_log_start_offset(start).run_inline());
     ASSERT_TRUE((*log)->close().run_inline());
   }
 
@@ -154,8 +156,8 @@ TEST_F(LogManagerTest, ACleanStopIsRememberedOnceAndWithItsBrokerEpoch) {
 }
 
 TEST_F(LogManagerTest, CheckpointsKeepTheLogsThatNoPartitionHasYet) {
-  leave("/a/t-0", 5);
-  leave("/b/t-0.0123456789abcdef0123456789abcdef-future", 4);
+  leave("/a/t-0", 5, Offset{3});
+  leave("/b/t-0.0123456789abcdef0123456789abcdef-future", 4, Offset{2});
   leave_checkpoints("/a", 3);
   leave_checkpoints("/b", 2);
   boot();
@@ -218,7 +220,9 @@ struct LogManagerGaps : LogManagerTest {
     is_replicated = true;
     boot();
     logs.reset();
-    auto log = storage::Log::open(disk, {"/a/t-0", {}, id_of(0).key.topic_id, true}, clock);
+    storage::LogOpenParams params{"/a/t-0", {}, id_of(0).key.topic_id, true};
+    params.has_other_copy = true;
+    auto log = storage::Log::open(disk, params, clock);
     for (int i = 0; i < 6; ++i) {
       if (i % 2 == 0) static_cast<void>((*log)->appender().roll().run_inline());
       append(**log);
@@ -267,8 +271,11 @@ TEST_F(LogManagerGaps, AGapBelowTheHighWatermarkStaysAndRaisesTheRecoveryPoint) 
   EXPECT_EQ(points->begin()->second, Offset{6});
 }
 
-TEST_F(LogManagerGaps, AGapInALogThatWasCompactedStays) {
-  leave_checkpoint(storage::kCleanerCheckpoint, 4);
+TEST_F(LogManagerGaps, AGapStaysIfNoMarkExcludesCompaction) {
+  for (const std::string& path : disk.paths()) {
+    if (!path.ends_with(storage::kDeletedSuffix)) continue;
+    ASSERT_TRUE(disk.remove(path).get());
+  }
   EXPECT_EQ(end_with_recovery_point(1), 6);
 }
 

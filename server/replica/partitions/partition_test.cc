@@ -90,6 +90,10 @@ TEST_F(PartitionTest, ALeaderOnAFullDiskHandsOverButNotWithEachRetry) {
 
   lead(partition, kBoth, kBoth, 1);
   append(partition);
+  EXPECT_EQ(withdrawals, 0) << "the follower may lack records";
+
+  ASSERT_TRUE(read(partition, 0, follower()));
+  append(partition);
   append(partition);
   EXPECT_EQ(withdrawals, 1);
   pass(std::chrono::seconds{30});
@@ -102,6 +106,7 @@ TEST_F(PartitionTest, ALeaderOnAFullDiskHandsOverAgainAfterTwoMoreElections) {
   disk.set_capacity(0);
   for (int election = 1; election < 10; ++election) {
     lead(partition, kBoth, kBoth, election);
+    ASSERT_TRUE(read(partition, 0, follower()));
     append(partition);
     EXPECT_EQ(withdrawals, std::min(election, 3));
   }
