@@ -11,6 +11,7 @@ import sys
 import tempfile
 import unittest
 
+from faults.cluster.replica_steps import must
 from harness.cluster.cluster import Cluster, Node
 from harness.cluster.cluster_load import PARTITIONS, TOPIC, Load
 from harness.cluster.cluster_state import active_controller, partitions_of
@@ -95,6 +96,11 @@ class DiskFaults(unittest.TestCase):
             self.assertEqual(produce(connection, TOPIC, partition, small, acks=1).error, 0)
             fill(node.machine.disk / "ballast")
             self.assertEqual(produce(connection, TOPIC, partition, large).error, KAFKA_STORAGE_ERROR)
+        # The node does not hand over by itself while its followers lack a record.
+        first = self.cluster.nodes[0]
+        must(first, "AlterPartitionReassignments",
+             topics=[{"name": TOPIC, "partitions": [{"partition_index": partition, "replicas": [1, 2, 3]}]}])
+        must(first, "ElectLeaders", topic_partitions=[{"topic": TOPIC, "partitions": [partition]}])
         eventually("the replica is truncated", lambda: "Truncated a replica" in node.log.read_text())
         self.assertNotIn("went offline", node.log.read_text())
         self.assertEqual(segment_of(node, partition).stat().st_size, len(large))
