@@ -106,7 +106,7 @@ Task<Result<void>> update_mark(LogState& log, bool skips) {
     done = co_await log.mark.store(facts);
     log.names.note_change();
   }
-  if (done && skips) done = co_await log.mark.allow_skips_before(kSkipsAnywhere);
+  if (done && skips) done = co_await log.allow_skips_before(kSkipsAnywhere);
   co_return done ? done : log.failed(done.error());
 }
 

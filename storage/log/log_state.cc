@@ -64,6 +64,14 @@ bool LogState::hides_missing_segments() const {
 
 Task<Result<void>> LogState::allow_skips_before(Offset end) {
   if (!mark.exists() && !needs_mark()) co_return ok();
+  // Only the mark would reveal that a power cut has taken the end of such a segment.
+  const Offset begin = std::max(mark.skips_end(), flushed.recovery_point());
+  for (std::size_t i = 1; i < segments.size() && segments[i]->base_offset() <= end; ++i) {
+    if (segments[i]->base_offset() <= begin) continue;
+    const auto closed_segment = segments[i - 1];
+    const auto synced = co_await closed_segment->sync(true);
+    if (!synced) co_return synced;
+  }
   co_return co_await mark.allow_skips_before(end);
 }
 
