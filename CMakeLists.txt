@@ -210,7 +210,7 @@ muir_library(server/broker/links/import DEPENDS wire/base wire/codec server/runt
              server/coordinator/consumer_group server/coordinator/share_state server/coordinator/share_group
              server/coordinator/streams_group server/coordinator/transaction server/coordinator/host
              server/broker/services server/broker/links/context server/broker/links/source server/broker/links/state)
-muir_library(server/broker/links DEPENDS server/replica/partitions
+muir_library(server/broker/links DEPENDS wire/codec storage/log server/replica/partitions
              server/runtime server/metadata server/metadata/links server/transport
              server/kraft/channel server/request server/broker/services server/broker/tenants server/broker/links/context
              server/broker/links/copying server/broker/links/import server/broker/links/driver)

@@ -58,7 +58,6 @@ void read_note_part(std::string_view key, std::string_view value, DeletionNote& 
   if (kind == "outcome") note.commits[note_number(key)] = value == "commit";
   while (kind == "layout" && !value.empty())
     note.partitions.push_back({nodes_of_text(take_field(value, '/')), nodes_of_text(take_field(value, ';'))});
-  while (kind == "places" && !value.empty()) note.directories.push_back(note_id(take_field(value, ',')));
   if (kind != "cut") return;
   DeletionNote::Cut& cut = note.cuts[note_number(key)];
   cut.end = note_number(take_field(value, ','));
@@ -111,11 +110,6 @@ DynamicConfigs to_configs(const DeletionNote& note) {
   for (const DeletionNote::Partition& one : note.partitions) {
     std::string& text = configs[fmt::format("layout:{:05}", piece)];
     text += fmt::format("{}/{};", nodes_to_text(one.replicas), nodes_to_text(one.in_sync));
-    if (text.size() > kLayoutBytesMax) ++piece;
-  }
-  for (const Uuid& directory : note.directories) {
-    std::string& text = configs[fmt::format("places:{:05}", piece)];
-    text += directory.to_string() + ",";
     if (text.size() > kLayoutBytesMax) ++piece;
   }
   return configs;
@@ -182,19 +176,7 @@ std::optional<DeletionNote> note_for_records(const MetadataImage& image, const T
 }
 
 bool fits_partitions(const DeletionNote& note, const TopicImage& topic) {
-  if (note.partitions.size() < topic.partitions.size()) return false;
-  std::size_t next = 0;
-  for (const auto& [index, partition] : topic.partitions) {
-    bool has_stayed = false;
-    for (const NodeId node : note.partitions[static_cast<std::size_t>(index.value)].replicas) {
-      const Uuid then = next < note.directories.size() ? note.directories[next++] : kZeroUuid;
-      if (!contains(partition->replicas, node)) continue;
-      const Uuid now = partition->directory_of(node);
-      has_stayed |= now == then || is_reserved_directory(now) || is_reserved_directory(then);
-    }
-    if (!has_stayed) return false;
-  }
-  return true;
+  return topic.partitions.size() <= note.partitions.size();
 }
 
 bool needs_note_for_records(const MetadataImage& image, const TopicImage& topic, std::int64_t now_ms) {

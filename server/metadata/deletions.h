@@ -42,7 +42,6 @@ struct DeletionNote {
   bool has_returned = false;
   DynamicConfigs settings;
   std::vector<Partition> partitions;
-  std::vector<Uuid> directories;         // Of all replicas in their order.  May be empty.
   std::map<std::int64_t, bool> commits;  // By producer id: the outcome of its first transaction that ended afterwards.
   std::map<std::int64_t, Cut> cuts;      // By partition.
 };
@@ -70,8 +69,7 @@ std::vector<DeletionEntry> deletions_of(const MetadataImage& image, std::string_
 std::vector<DeletionNote> notes_of_records(const MetadataImage& image, const TopicImage& topic);
 // Returns the note under which the topic now keeps the records that it removes.
 std::optional<DeletionNote> note_for_records(const MetadataImage& image, const TopicImage& topic);
-// Returns whether each partition still has a replica in a directory that the note names.  One such replica has seen all
-// removals, so it can return them.
+// Returns whether the note has all partitions of the topic.  Only those can return.
 bool fits_partitions(const DeletionNote& note, const TopicImage& topic);
 // Returns whether a removal of records needs a new note.  One note serves for a quarter of its period.
 bool needs_note_for_records(const MetadataImage& image, const TopicImage& topic, std::int64_t now_ms);

@@ -49,6 +49,8 @@ PrivateCall find_private_call(PrivateCall::Carrier carrier, std::string_view key
       {alter_link, "registry", Kind::registry, DESCRIBE},  // It needs permissions on subjects instead.
       {alter_link, "registry.write", Kind::registry, CLUSTER_ACTION},
       {alter_link, "undo.survey", Kind::kept_logs, CLUSTER_ACTION},
+      {alter_link, "undo.join", Kind::kept_logs, CLUSTER_ACTION},
+      {alter_link, "undo.read", Kind::kept_logs, CLUSTER_ACTION},
       {alter_link, "undo.change", Kind::change, CLUSTER_ACTION},
       {alter_link, "change", Kind::change, CLUSTER_ACTION},
   };

@@ -57,13 +57,15 @@ std::optional<Offset> GapSearch::missing_after(Offset base_offset) const {
 }
 
 // Retention raises the start of the first epoch at once, and the checkpoint later.
-Result<bool> GapSearch::keep_lost_start(Offset first_epoch_start) {
+Result<bool> GapSearch::keep_lost_start(std::optional<Offset> first_epoch_start) {
   const Offset found_start = log_.segments.first()->base_offset();
   // A log that was tiered has left its first segments to the store, which the mark allows.
   const bool needs_trace = log_.config.is_tiered || (log_.mark.exists() && found_start <= log_.mark.skips_end());
-  Offset start = needs_trace ? found_start : first_epoch_start;
+  // Apache Kafka's checkpoint has no line for a log that starts at its first segment.
+  Offset start = needs_trace ? found_start : first_epoch_start.value_or(log_.mark.exists() ? Offset{0} : found_start);
   if (!missing_.empty()) start = std::min(start, *missing_.begin());
-  start = std::max(start, params_.log_start_offset);
+  // Retention stores the first epoch before it removes a segment, and a crash can leave the indexes of that.
+  start = std::max({start, params_.log_start_offset, first_epoch_start.value_or(start)});
   if (found_start <= start) return false;
   if (has_offset_in(deleted_, start, found_start) && !has_offset_in(missing_, start, found_start)) return false;
   LogConfig config = log_.config;

@@ -32,7 +32,7 @@ class GapSearch {
 
   // Adds an empty segment where the log should begin, if its first ones are missing, so that the log start offset does
   // not rise.  `first_epoch_start` is of the file of leader epochs.  Returns whether it did.
-  Result<bool> keep_lost_start(Offset first_epoch_start);
+  Result<bool> keep_lost_start(std::optional<Offset> first_epoch_start);
 
   // Fills LogState::gaps, and rebuilds the segments that need it.  Batches after damage stay up to `kept_end`.
   Result<void> find_gaps(Offset kept_end);

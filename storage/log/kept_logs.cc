@@ -7,6 +7,7 @@
 #include "storage/disk/atomic_file.h"
 #include "storage/encryption/log_cipher.h"
 #include "storage/log/deletable_segments.h"
+#include "storage/log/kept_pieces.h"
 #include "storage/log/log_state.h"
 #include "storage/log/partition_metadata.h"
 
@@ -14,7 +15,7 @@ namespace muir::storage {
 namespace {
 
 constexpr std::uint64_t kKeptFileBytesMax = 1 << 20;
-constexpr std::size_t kRemoteRangesMax = 20'000;  // They fit into the mark.
+constexpr std::size_t kLackingRangesMax = 20'000;  // They fit into the mark.
 
 std::string kept_ending(PartitionId partition, const Uuid& id) {
   return fmt::format("-{}.{:016x}{:016x}{}", partition.value, load_big_endian<std::uint64_t>(id.bytes.data()),
@@ -66,8 +67,9 @@ std::optional<KeptMark> parse_kept_mark(std::string_view line) {
   if (!text || mark.start < Offset{0} || mark.end < mark.start) return std::nullopt;
   if (is_at_end(text)) return mark;  // Of an earlier release.
   text >> mark.bytes >> mark.largest_timestamp >> mark.is_closed >> mark.is_whole >> mark.last_batch;
-  for (Offset reached{0}; text && !is_at_end(text); reached = mark.remote.back().end) {
-    OffsetRange& range = mark.remote.emplace_back();
+  text >> mark.knows_start >> mark.knows_end >> mark.is_tiered;
+  for (Offset reached{0}; text && !is_at_end(text); reached = mark.lacking.back().end) {
+    OffsetRange& range = mark.lacking.emplace_back();
     text >> range.begin.value >> range.end.value;
     if (!text || range.begin < reached || range.end <= range.begin || mark.end < range.end) return std::nullopt;
   }
@@ -81,11 +83,12 @@ Task<std::optional<KeptMark>> read_kept_mark(Disk& disk, std::string directory) 
 }
 
 Task<Result<void>> write_kept_mark(Disk& disk, std::string directory, KeptMark mark) {
-  // Earlier releases read five numbers, and cannot fetch from the store.
+  // Earlier releases read five numbers, and cannot fetch what is lacking.
   std::string text = fmt::format("{} {} {} {} {:d} {} {} {:d} {:d} {}", mark.start.value, mark.high_watermark.value,
-                                 mark.end.value, mark.leader_epoch.value, mark.is_whole && mark.remote.empty(),
+                                 mark.end.value, mark.leader_epoch.value, mark.is_whole && mark.lacking.empty(),
                                  mark.bytes, mark.largest_timestamp, mark.is_closed, mark.is_whole, mark.last_batch);
-  for (const OffsetRange& range : mark.remote) text += fmt::format(" {} {}", range.begin.value, range.end.value);
+  text += fmt::format(" {:d} {:d} {:d}", mark.knows_start, mark.knows_end, mark.is_tiered);
+  for (const OffsetRange& range : mark.lacking) text += fmt::format(" {} {}", range.begin.value, range.end.value);
   text += '\n';
   OwnedBytes bytes(as_bytes(text).begin(), as_bytes(text).end());
   co_return co_await write_atomically(disk, kept_file(directory, kRemainsFile), std::move(bytes),
@@ -151,36 +154,12 @@ Task<bool> has_damaged_end(Disk& disk, std::string last_path, KeptMark mark) {
   co_return !checked;
 }
 
-std::string fetched_segment_path(const std::string& directory) {
-  return kept_file(directory, "fetched").append(kDeletedSuffix);
-}
-
-Task<Result<void>> add_fetched_segment(Disk& disk, std::string directory, OffsetRange offsets) {
-  auto mark = co_await read_kept_mark(disk, directory);
-  if (!mark) co_return Errc::closed;
-  std::vector<OffsetRange> left;
-  for (const OffsetRange& range : mark->remote) {
-    if (range.begin < offsets.begin) left.push_back({range.begin, std::min(range.end, offsets.begin)});
-    if (offsets.end < range.end) left.push_back({std::max(range.begin, offsets.end), range.end});
-  }
-  if (left == mark->remote) co_return Errc::closed;
-  mark->remote = std::move(left);
-  mark->end = mark->high_watermark = std::max(mark->end, offsets.end);
-  const std::string from = fetched_segment_path(directory);
-  const std::string to = kept_file(directory, offset_file_name(offsets.begin, kLogSuffix));
-  const auto status = co_await disk.status(from);
-  if (!status) co_return status.error();
-  if (*status) mark->bytes += static_cast<std::int64_t>((*status)->size_bytes);
-  auto done = co_await disk.rename(from, to);
-  if (done) done = co_await disk.sync_directory(directory);
-  if (done) done = co_await write_kept_mark(disk, directory, *mark);
-  co_return done;
-}
-
 SegmentKeeper::SegmentKeeper(LogState& log) : log_(log), id_(log.config.kept_id), path_(path_of(id_)) {}
 
+bool SegmentKeeper::is_live() const { return log_.name.state == PartitionDirectory::State::live; }
+
 std::string SegmentKeeper::path_of(const Uuid& id) const {
-  if (id.is_zero() || log_.name.state != PartitionDirectory::State::live) return "";
+  if (id.is_zero() || (!is_live() && log_.name.state != PartitionDirectory::State::future)) return "";
   return kept_log_path(parent_directory(log_.directory), log_.name.topic, log_.name.partition, id);
 }
 
@@ -188,9 +167,25 @@ Task<void> SegmentKeeper::note_start() {
   std::optional<KeptMark> known;
   if (!path_.empty()) known = co_await read_kept_mark(log_.disk, path_);
   if (known) co_return;
-  if (!log_.config.former_kept_ids.empty()) static_cast<void>(co_await complete(true));
+  if (!log_.config.former_kept_ids.empty()) static_cast<void>(co_await complete_newest(true, true));
+  co_await begin_at(log_.log_start_offset, !is_live());
+}
+
+Task<void> SegmentKeeper::note_skip(Offset start) {
+  if (start <= log_.log_start_offset) co_return;
+  std::optional<KeptMark> mark;
+  if (!path_.empty()) mark = co_await read_kept_mark(log_.disk, path_);
+  static_cast<void>(co_await complete_newest(!mark, false));
+  if (!mark) co_return co_await begin_at(start, true);
+  if (!mark->is_closed) co_return;
+  mark->is_closed = false;  // The replica has returned to this disk.
+  static_cast<void>(co_await write_kept_mark(log_.disk, path_, *mark));
+}
+
+Task<void> SegmentKeeper::begin_at(Offset start, bool has_skipped) {
   if (path_.empty()) co_return;
-  const KeptMark mark{log_.log_start_offset, log_.log_start_offset, log_.log_start_offset};
+  KeptMark mark{start, start, start};
+  mark.knows_start = mark.knows_end = !has_skipped;
   auto done = co_await log_.disk.create_directory(path_);
   if (done) done = co_await write_partition_metadata(log_.disk, path_, id_);
   if (done) done = co_await write_kept_mark(log_.disk, path_, mark);
@@ -199,21 +194,29 @@ Task<void> SegmentKeeper::note_start() {
   if (!done) static_cast<void>(co_await remove_partition_directory(log_.disk, path_));
 }
 
-// A gap could hide the marker of an aborted transaction, so the segments before one go, unless the store can fill it.
+// Makes the kept log end at `from`, where the next records that it takes begin.
 Task<Result<void>> SegmentKeeper::continue_at(const std::string& path, KeptMark& mark, Offset from) {
   const auto files = co_await measure_segments(log_.disk, path);
   if (!files) co_return files.error();
   if (files->bytes < mark.bytes) mark.is_whole = false;
+  if (from < mark.end && log_.segments.floor(from) != SegmentList::kNone)
+    co_return co_await cut_kept_log(log_.disk, path, mark, from);
   if (from <= mark.end) co_return ok();
-  const Offset end = std::exchange(mark.end, from);
-  mark.last_batch = -1;
-  if (mark.start < from && log_.config.is_tiered && mark.remote.size() < kRemoteRangesMax) {
-    if (mark.remote.empty() || mark.remote.back().end < end) mark.remote.push_back({end, from});
-    mark.remote.back().end = from;
-    mark.largest_timestamp = std::max(mark.largest_timestamp, log_.clock.wall_ms());
-    co_return ok();
+  const bool begins_again = from <= mark.start || mark.lacking.size() >= kLackingRangesMax;
+  if (begins_again) {
+    mark.end = mark.start;
+    mark.is_whole = true;
+    mark.largest_timestamp = 0;
+    mark.lacking.clear();
   }
-  mark = KeptMark{mark.start, from, from};
+  if (mark.end < from) {
+    if (mark.lacking.empty() || mark.lacking.back().end < mark.end) mark.lacking.push_back({mark.end, from});
+    mark.lacking.back().end = mark.end = from;
+    mark.is_tiered |= log_.config.is_tiered;
+    mark.largest_timestamp = std::max(mark.largest_timestamp, log_.clock.wall_ms());
+  }
+  mark.last_batch = -1;
+  if (!begins_again) co_return ok();
   co_return co_await remove_kept_segments(log_.disk, path);
 }
 
@@ -227,13 +230,14 @@ Task<Result<void>> SegmentKeeper::store(const std::string& path, KeptMark& mark)
   if (!files) co_return files.error();
   mark.bytes = files->bytes;
   mark.high_watermark = mark.end;
-  mark.leader_epoch = log_.epochs.epochs().latest_epoch().value_or(kNoEpoch);
+  mark.leader_epoch = std::max(mark.leader_epoch, log_.epochs.epochs().latest_epoch().value_or(kNoEpoch));
   if (done) done = co_await write_kept_mark(log_.disk, path, mark);
   co_return done;
 }
 
 Task<std::size_t> SegmentKeeper::prepare(std::size_t count) {
-  if (path_.empty() || count == 0 || log_.log_start_offset < log_.segments[count]->base_offset()) co_return count;
+  if (path_.empty() || !is_live() || count == 0 || log_.log_start_offset < log_.segments[count]->base_offset())
+    co_return count;
   auto mark = co_await read_kept_mark(log_.disk, path_);
   if (!mark || mark->is_closed) co_return count;
   LogConfig former = log_.config;
@@ -251,6 +255,7 @@ Task<std::size_t> SegmentKeeper::prepare(std::size_t count) {
   while (first < count && log_.segments[first + 1]->base_offset() <= mark->start) ++first;
   const Offset from = log_.segments[first]->base_offset();
   if (expired > 0) mark->start = std::max(mark->start, from);
+  mark->knows_start |= expired > 0;
   auto done = co_await continue_at(path_, *mark, from);
   if (const Offset end = log_.segments[count]->base_offset(); mark->end < end) {
     mark->end = end;
@@ -266,7 +271,7 @@ Task<void> SegmentKeeper::give_up() {
   static_cast<void>(co_await remove_kept_segments(log_.disk, path_));
   auto mark = co_await read_kept_mark(log_.disk, path_);
   if (!mark) co_return;
-  mark->remote.clear();
+  mark->lacking.clear();
   static_cast<void>(co_await store(path_, *mark));
 }
 
@@ -277,7 +282,11 @@ Task<void> SegmentKeeper::note_size() {
 
 Task<Result<void>> SegmentKeeper::copy_head(const std::string& path, KeptMark& mark) {
   const Offset start = log_.log_start_offset;
-  if (start <= mark.start) co_return ok();
+  if (!is_live()) co_return ok();
+  // A crash has interrupted a removal, and the records that were not moved are in the log again.
+  const bool begins_at_segment = start == log_.segments.first()->base_offset();
+  if (begins_at_segment && start < mark.end) co_return co_await continue_at(path, mark, start);
+  if (start <= mark.start || (begins_at_segment && !log_.config.is_tiered)) co_return ok();
   auto done = co_await continue_at(path, mark, std::min(start, log_.segments.first()->base_offset()));
   for (std::size_t i = 0; done && i < log_.segments.size() && log_.segments[i]->base_offset() < start; ++i) {
     const auto segment = log_.segments[i];
@@ -296,7 +305,7 @@ Task<Result<void>> SegmentKeeper::copy_head(const std::string& path, KeptMark& m
   co_return done;
 }
 
-Task<Result<void>> SegmentKeeper::complete(bool closes) {
+Task<Result<void>> SegmentKeeper::complete_newest(bool closes, bool knows_end) {
   std::vector<Uuid> ids = log_.config.former_kept_ids;
   ids.push_back(id_);
   for (; !ids.empty(); ids.pop_back()) {
@@ -307,6 +316,7 @@ Task<Result<void>> SegmentKeeper::complete(bool closes) {
     if (mark->is_closed) break;
     const auto copied = co_await copy_head(path, *mark);
     mark->is_closed = closes;
+    mark->knows_end = knows_end && is_live();
     if (closes && !copied) mark->is_whole = false;
     const auto stored = co_await store(path, *mark);
     co_return copied ? stored : copied;

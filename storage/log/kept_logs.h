@@ -30,8 +30,11 @@ struct KeptMark {
 
   // The rest is only used for removed records.
   std::int64_t largest_timestamp = 0;
-  bool is_closed = false;           // Later removals go elsewhere.
-  std::vector<OffsetRange> remote;  // These are only in the tiered store.  Sorted.
+  bool is_closed = false;            // Later removals go elsewhere.
+  bool knows_start = true;           // False if the replica has come, or caught up, after the first removal.
+  bool knows_end = true;             // False if it has left this disk, or has missed the last removals.
+  bool is_tiered = false;            // The store may have what is lacking.
+  std::vector<OffsetRange> lacking;  // This replica did not have these on its disk when they were removed.  Sorted.
 };
 
 struct SegmentFiles {
@@ -64,32 +67,33 @@ Task<std::int64_t> position_of_last_batch(Segment& segment, Offset end);
 // Returns whether the last batch is damaged.  Recovery would cut it, while other replicas can repair earlier ones.
 Task<bool> has_damaged_end(Disk& disk, std::string last_path, KeptMark mark);
 
-// Returns the file in which batches from the tiered store are collected.
-std::string fetched_segment_path(const std::string& directory);
-// Makes that synced file a segment.  Fails with closed if the kept log no longer lacks the offsets.
-Task<Result<void>> add_fetched_segment(Disk& disk, std::string directory, OffsetRange offsets);
-
 // Moves the segments that a log removes to the kept log of LogConfig::kept_id.  Failures lose only kept records.
-// Its user holds the log's turn for changes.
+// The future log of a move keeps no records, but notes where it begins.  Its user holds the log's turn for changes.
 class SegmentKeeper {
  public:
   explicit SegmentKeeper(LogState& log);
 
   // Stores the log start before it rises, so that older records do not return.  Those go to the former kept log.
   Task<void> note_start();
+  // Notes that the log begins again at the higher offset `start`, so that it never has the records in between.
+  Task<void> note_skip(Offset start);
   // Prepares the removal of the first `count` segments, and returns how many of them are not to be kept.
   Task<std::size_t> prepare(std::size_t count);
   // Removes what is kept, after a segment could not be moved.
   Task<void> give_up();
   // Stores the size of the kept log, after segments have been moved to path().
   Task<void> note_size();
-  // Copies the batches that begin below the log start to the newest kept log, unless that is closed.
-  Task<Result<void>> complete(bool closes);
+  // Copies the batches that begin below the log start to the newest kept log, unless that is closed.  A replica that
+  // `leaves` its disk closes it.
+  Task<Result<void>> complete(bool leaves) { return complete_newest(leaves, !leaves); }
 
   const std::string& path() const { return path_; }
 
  private:
+  bool is_live() const;
   std::string path_of(const Uuid& id) const;
+  Task<void> begin_at(Offset start, bool has_skipped);
+  Task<Result<void>> complete_newest(bool closes, bool knows_end);
   Task<Result<void>> continue_at(const std::string& path, KeptMark& mark, Offset from);
   Task<Result<void>> copy_head(const std::string& path, KeptMark& mark);
   Task<Result<void>> store(const std::string& path, KeptMark& mark);

@@ -137,10 +137,9 @@ Result<void> LogLoader::load_inventory() {
 
 Result<void> LogLoader::find_gaps() {
   if (!params_.finds_gaps || log_.segments.empty()) return ok();
-  // Apache Kafka's checkpoint has no line for a log that starts at its first segment.
-  const Offset without_epochs = log_.mark.exists() ? Offset{0} : log_.segments.first()->base_offset();
-  const auto has_lost_start =
-      gap_search_.keep_lost_start(stored_epochs_.empty() ? without_epochs : stored_epochs_.front().start_offset);
+  std::optional<Offset> first_epoch_start;
+  if (!stored_epochs_.empty()) first_epoch_start = stored_epochs_.front().start_offset;
+  const auto has_lost_start = gap_search_.keep_lost_start(first_epoch_start);
   if (!has_lost_start) return has_lost_start.error();
   recovery_.has_lost_start = *has_lost_start;
   return gap_search_.find_gaps(kept_end());

@@ -134,7 +134,7 @@ TEST(LogMark, EveryLogThatTheCleanerWritesOpensUnchanged) {
 }
 
 TEST(LogMark, APowerCutDuringTheCopyOfACompactedLogLeavesNoHole) {
-  testing::for_each_model_seed(200, "LogMark.APowerCut*", [](std::uint64_t seed) {
+  testing::for_each_model_seed(3000, "LogMark.APowerCut*", [](std::uint64_t seed) {
     HealthyReplica replica(seed);
     replica.config.cleanup_compact = false;
     replica.open();
@@ -152,6 +152,31 @@ TEST(LogMark, APowerCutDuringTheCopyOfACompactedLogLeavesNoHole) {
     ASSERT_LE(left.size(), copied.size());
     EXPECT_TRUE(std::equal(left.begin(), left.end(), copied.begin()));
   });
+}
+
+TEST(LogMark, AKillAtAnyStepOfRetentionIsNoLoss) {
+  for (const Uuid& kept_id : {kZeroUuid, Uuid::from_halves(1, 1)}) {
+    for (std::uint64_t step = 0; !::testing::Test::HasFailure(); ++step) {
+      HealthyReplica replica;
+      replica.config.cleanup_compact = false;
+      replica.config.cleanup_delete = true;
+      replica.config.kept_id = kept_id;
+      replica.config.segment_bytes = 100;
+      replica.config.retention_bytes = 1;
+      replica.open();
+      for (int i = 0; i < 4; ++i) ASSERT_TRUE(replica.put("key", "value"));
+      ASSERT_TRUE(replica.log->flusher().flush().run_inline());
+      replica.checkpoint();
+      const std::uint64_t killed_at = replica.disk.operations() + step;
+      replica.disk.fail_from(killed_at);
+      static_cast<void>(replica.log->retention().delete_old_segments().run_inline());
+      if (replica.disk.operations() <= killed_at) break;
+      replica.log.reset();
+      replica.disk.heal();
+      replica.open();
+      EXPECT_TRUE(replica.log->gaps().all().empty()) << step;
+    }
+  }
 }
 
 // Four segments with two records each.

@@ -4,7 +4,7 @@
 
 #include "storage/log/deletable_segments.h"
 #include "storage/log/errc.h"
-#include "storage/log/kept_logs.h"
+#include "storage/log/kept_pieces.h"
 
 namespace muir::storage {
 
@@ -143,6 +143,10 @@ Task<Result<std::size_t>> LogRetention::delete_oldest(std::size_t count, Retenti
   SegmentKeeper keeper(state_);
   co_await keeper.note_start();
   raise_log_start_offset(state_.segments[count]->base_offset());
+  // After a crash, an earlier first epoch would prove that the first segments are lost.
+  state_.epochs.truncate_from_start(state_.log_start_offset);
+  const auto written = co_await state_.write_epochs();
+  if (!written) co_return written.error();
   co_return co_await remove_first(count);
 }
 

@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "storage/log/errc.h"
+#include "storage/log/kept_logs.h"
 #include "storage/log/log_rebuild.h"
 #include "storage/log/producer_state.h"
 
@@ -209,6 +210,8 @@ Task<Result<void>> LogTruncator::move_empty_log_to(Offset offset) {
 }
 
 Task<Result<void>> LogTruncator::truncate_fully_in_turn(Offset offset, Offset log_start_offset) {
+  SegmentKeeper keeper(state_);
+  co_await keeper.note_skip(log_start_offset);
   auto prepared = co_await create_spare_files(state_);
   if (prepared && state_.inventory.has_sizes()) prepared = co_await state_.write_inventory(Offset{0}, kSkipsAnywhere);
   if (!prepared) co_return prepared;

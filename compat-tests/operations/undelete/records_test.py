@@ -161,12 +161,52 @@ class Records(Keeping):
         eventually("the replica has left", lambda: not logs.folder_of(side.nodes[1], "orders").exists())
         side.end("orders")
         logs.delete_records(side, "orders", 4)
-        target = next(one for one in (disk, side.nodes[0].data) if not (one / "orders-0").exists())
-        with RawConnection(side.nodes[0].address, timeout=30) as connection:
-            self.assertEqual(log_dirs.alter(connection, target, "orders", 0), 0)
-        log_dirs.wait_until_in(side.nodes[0].address, {("orders", 0): target}, 60)
-        logs.delete_records(side, "orders", 6)
+        for end in 5, 7, 8:  # The second move returns to the first disk, and splits a batch.
+            target = next(one for one in (disk, side.nodes[0].data) if not (one / "orders-0").exists())
+            with RawConnection(side.nodes[0].address, timeout=30) as connection:
+                self.assertEqual(log_dirs.alter(connection, target, "orders", 0), 0)
+            log_dirs.wait_until_in(side.nodes[0].address, {("orders", 0): target}, 60)
+            self.assertEqual(logs.delete_records(side, "orders", end), "NONE")
+        self.assertEqual(self.problems(), {"orders": ""})
+        self.assertEqual(self.undeleted("orders"), expected(range(8)))
+
+    def test_records_return_although_each_replica_has_missed_a_removal(self) -> None:
+        """Without the last broker, no disk has the second of the three removals."""
+        side = self.start(3, tenant=("encryption=true",), controllers=1)
+        side.create_topic("orders", configs=SEGMENTED | {"min.insync.replicas": "1"})
+        self.write("orders", 1)
+        for away in side.nodes[:1], side.nodes[:2], side.nodes[2:]:
+            for node in away:
+                node.stop()
+            self.write("orders", 2)
+            self.assertEqual(logs.delete_records(side, "orders", side.end("orders")), "NONE")
+            for node in away:
+                node.start()
+            side.cluster.wait_until_whole("acme_aes_orders", 1)
+        with logs.stopped(side.nodes[2]):
+            self.refused("one of their brokers does not respond", "topic", "undelete", "orders")
+        side.cluster.wait_until_whole("acme_aes_orders", 1)
+        self.assertEqual(self.undeleted("orders"), expected(range(14)))
+        side.cluster.wait_until_whole("acme_aes_orders-undeleted", 1)
+
+    def test_followers_copy_the_records_of_a_log_that_has_forgotten_its_epochs(self) -> None:
+        side = self.start(2, controllers=1)
+        side.create_topic("orders", configs={"min.insync.replicas": "1"})
+        self.write("orders", 1)
+        logs.delete_records(side, "orders", 1)
+        for node in side.nodes:
+            with logs.stopped(node):
+                pass
+            side.cluster.wait_until_whole("orders", 1, 2)
+        with logs.stopped(side.nodes[1]):
+            self.write("orders", 2)
+            m.set_settings(side, m.TOPIC, "orders", {"retention.ms": "1"})
+            self.starts_at("orders", 6)
+            with logs.stopped(side.nodes[0]):
+                pass
+        side.cluster.wait_until_whole("orders", 1, 2)
         self.assertEqual(self.undeleted("orders"), expected(range(6)))
+        side.cluster.wait_until_whole("orders-undeleted", 1, 2)
 
     def test_a_wrong_retention_is_undone_across_a_move(self) -> None:
         side = self.start(2)

@@ -58,7 +58,7 @@ class Soak:
         self.applications: list[Application] = []
         self.groups: dict[str, list[Member]] = {}
         self.last_restart = time.monotonic()
-        self.new_topics: dict[str, set[str]] = {}  # Those that were created again since a group has started.
+        self.new_topics: dict[str, set[str]] = {}  # These were created again since a group has started.
 
     def run(self) -> bool:
         for topic in TOPICS:

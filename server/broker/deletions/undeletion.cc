@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "server/broker/deletions/removed_records.h"
 #include "server/broker/services/broker_services.h"
 #include "server/coordinator/host/transaction_coordinator.h"
 #include "server/kraft/channel/deletion_changes.h"
@@ -17,7 +18,19 @@ namespace {
 struct KeptSurvey {
   std::map<Uuid, std::vector<KeptLog>> logs;
   std::set<NodeId> responding;
+
+  bool all_respond(const DeletionNote::Partition& noted, const PartitionRegistration* source) const {
+    const auto responds = [this](NodeId broker) { return responding.contains(broker); };
+    return std::ranges::all_of(noted.replicas, responds) &&
+           (source == nullptr || std::ranges::all_of(source->replicas, responds));
+  }
 };
+
+// Returns the partition that has lost the records of a note, if it still exists.
+const PartitionRegistration* source_partition(const MetadataImage& image, const DeletionNote& note, PartitionId index) {
+  const TopicImage* const source = image.topics.find(note.source_id);
+  return source == nullptr ? nullptr : source->partition(index);
+}
 
 Task<void> survey_broker(Links& calls, NodeId broker, std::int64_t epoch, const KeptLogsQuery& query,
                          KeptSurvey& survey) {
@@ -53,33 +66,77 @@ bool choose_logs(const DeletionNote::Partition& partition, std::vector<KeptLog>&
   return has_all && (logs.empty() || !logs.front().is_damaged);
 }
 
-// The same for removed records.  A partition may have lost none.  Replicas with the same range return together, so that
-// they can repair each other.
-bool choose_records(const DeletionNote::Partition& partition, std::vector<KeptLog>& logs,
-                    const std::set<NodeId>& responding) {
-  const auto responds = [&](NodeId node) { return responding.contains(node); };
-  if (logs.empty())
-    return std::ranges::any_of(partition.in_sync, responds) || std::ranges::all_of(partition.replicas, responds);
-
-  std::ranges::stable_sort(logs, std::greater(), [](const KeptLog& log) {
-    return std::tuple(log.end, -log.start, log.is_whole, log.aborted.has_value());
-  });
-  const KeptLog best = logs.front();
-  // A replica that has come later, to this broker or this disk, may lack older records.  One that has been there has
-  // all of them, even if a follower that lagged begins earlier.
-  const bool has_come = !contains(partition.replicas, NodeId{best.broker});
-  const bool has_all = std::ranges::none_of(logs, [&](const KeptLog& log) {
-    return (has_come || log.broker == best.broker) && log.is_whole && log.start < std::min(log.end, best.start);
-  });
-  std::set<std::int32_t> brokers;
-  std::vector<KeptLog> same;
-  for (const KeptLog& log : logs) {
-    const bool is_same = log.is_whole && best.is_whole && log.start == best.start && log.end == best.end;
-    if ((same.empty() || (is_same && same.size() < partition.replicas.size())) && brokers.insert(log.broker).second)
-      same.push_back(log);
+// The same for removed records.  A partition may have lost none.  `counts_joins` assumes that they will succeed.
+bool choose_removed(const DeletionNote::Partition& partition, const PartitionRegistration* source,
+                    const KeptSurvey& survey, bool counts_joins, ReturnPlan& plan) {
+  std::vector<KeptLog>& logs = plan.wanted.in_sync.back();
+  const auto responds = [&](NodeId node) { return survey.responding.contains(node); };
+  const bool all_respond = survey.all_respond(partition, source);
+  const bool has_leader = source == nullptr || responds(source->leader);  // Its followers may not know of a removal.
+  if (logs.empty()) return all_respond || (has_leader && std::ranges::any_of(partition.in_sync, responds));
+  RecordsChoice choice = choose_records(std::move(logs), partition.replicas.size(), all_respond);
+  logs = std::move(choice.logs);
+  if (choice.join && counts_joins) {
+    plan.offset_count += choice.join->target.start - choice.join->start;
+    plan.joins.push_back(std::move(*choice.join));
   }
-  logs = std::move(same);
-  return best.is_whole && has_all;
+  return (all_respond || has_leader) && (counts_joins ? choice.is_complete_after_join : choice.is_complete);
+}
+
+ReturnPlan plan_return(const MetadataImage& image, const DeletionNote& note, KeptSurvey& survey, bool counts_joins) {
+  constexpr std::size_t kNamedMax = 20;
+  ReturnPlan plan{{.id = note.id}};
+  std::map<std::int64_t, std::vector<KeptLog>> by_partition;
+  for (const KeptLog& log : survey.logs[note.id]) by_partition[log.partition].push_back(log);
+  std::vector<std::int64_t> incomplete;
+  bool lacks_broker = false;
+  for (const DeletionNote::Partition& partition : note.partitions) {
+    const std::int64_t index = std::ssize(plan.wanted.in_sync);
+    std::vector<KeptLog>& chosen = plan.wanted.in_sync.emplace_back(std::move(by_partition[index]));
+    const auto rank = [&](const KeptLog& log) { return std::ranges::find(partition.replicas, NodeId{log.broker}); };
+    std::ranges::stable_sort(chosen, {}, rank);
+    if (!note.is_of_records())
+      std::erase_if(chosen, [&](const KeptLog& log) { return rank(log) == partition.replicas.end(); });
+    const bool is_fetching = std::ranges::any_of(chosen, &KeptLog::is_fetching);
+    const std::size_t earlier_joins = plan.joins.size();
+    const auto* const source = source_partition(image, note, PartitionId{static_cast<std::int32_t>(index)});
+    const bool is_complete = note.is_of_records() ? choose_removed(partition, source, survey, counts_joins, plan)
+                                                  : choose_logs(partition, chosen);
+    if (!chosen.empty()) plan.offset_count += std::max<std::int64_t>(chosen.front().end - chosen.front().start, 0);
+    plan.is_fetching |= is_fetching && (!is_complete || plan.joins.size() > earlier_joins);
+    if (is_complete) continue;
+    incomplete.push_back(index);
+    lacks_broker |= !survey.all_respond(partition, source);
+  }
+  if (incomplete.empty()) return plan;
+  plan.problem = fmt::format(
+      "records may be missing in partition {}{} ({})",
+      fmt::join(std::span(incomplete).first(std::min(incomplete.size(), kNamedMax)), ", "),
+      incomplete.size() > kNamedMax ? ", ..." : "",
+      lacks_broker ? "one of their brokers does not respond" : "the brokers no longer have all their files");
+  return plan;
+}
+
+Task<std::vector<ReturnPlan>> plan_returns(Links& calls, const std::vector<DeletionNote>& notes, bool prepares,
+                                           bool counts_joins) {
+  KeptLogsQuery query{.prepares = prepares};
+  for (const DeletionNote& note : notes) query.ids.push_back(note.id);
+  KeptSurvey survey;
+  const MetadataImagePtr image = calls.image();
+  TaskGroup asking;
+  for (const auto& [id, broker] : image->cluster.brokers())
+    if (broker->is_active()) asking.spawn("ask for kept logs", survey_broker(calls, id, broker->epoch, query, survey));
+  co_await asking.close();
+  std::vector<ReturnPlan> plans;
+  plans.reserve(notes.size());
+  for (const DeletionNote& note : notes) plans.push_back(plan_return(*image, note, survey, counts_joins));
+  co_return plans;
+}
+
+// Adds the notes to `running` whose joins go on.  The next survey shows what the others have achieved.
+Task<void> join_on_broker(Links& calls, NodeId broker, std::vector<KeptJoin> joins, std::set<Uuid>& running) {
+  const LinkReply reply = co_await calls.call(broker, deletion_call(kKeptJoinVerb, joins), std::chrono::seconds{15});
+  if (reply) read_link_json(*reply, running);
 }
 
 // A controller of another release keeps no outcomes, and must not stop transactions.
@@ -99,50 +156,20 @@ Task<LinkResult<DeletionOutcome>> commit_deletion_change(Links& calls, DeletionC
   co_return outcome;
 }
 
-ReturnPlan plan_return(const DeletionNote& note, const std::vector<KeptLog>& logs, const std::set<NodeId>& responding) {
-  constexpr std::size_t kNamedMax = 20;
-  ReturnPlan plan{{.id = note.id}};
-  std::map<std::int64_t, std::vector<KeptLog>> by_partition;
-  for (const KeptLog& log : logs) by_partition[log.partition].push_back(log);
-  std::vector<std::int64_t> incomplete;
-  bool lacks_broker = false;
-  for (const DeletionNote::Partition& partition : note.partitions) {
-    const std::int64_t index = std::ssize(plan.wanted.in_sync);
-    std::vector<KeptLog>& chosen = plan.wanted.in_sync.emplace_back(std::move(by_partition[index]));
-    const auto rank = [&](const KeptLog& log) { return std::ranges::find(partition.replicas, NodeId{log.broker}); };
-    std::ranges::stable_sort(chosen, {}, rank);
-    if (!note.is_of_records())
-      std::erase_if(chosen, [&](const KeptLog& log) { return rank(log) == partition.replicas.end(); });
-    const bool is_fetching = std::ranges::any_of(chosen, &KeptLog::is_fetching);
-    const bool is_complete =
-        note.is_of_records() ? choose_records(partition, chosen, responding) : choose_logs(partition, chosen);
-    if (!chosen.empty()) plan.offset_count += std::max<std::int64_t>(chosen.front().end - chosen.front().start, 0);
-    if (is_complete) continue;
-    incomplete.push_back(index);
-    plan.is_fetching |= is_fetching;
-    lacks_broker |= !std::ranges::all_of(partition.replicas, [&](NodeId node) { return responding.contains(node); });
-  }
-  if (incomplete.empty()) return plan;
-  plan.problem = fmt::format(
-      "records may be missing in partition {}{} ({})",
-      fmt::join(std::span(incomplete).first(std::min(incomplete.size(), kNamedMax)), ", "),
-      incomplete.size() > kNamedMax ? ", ..." : "",
-      lacks_broker ? "one of their brokers does not respond" : "the brokers no longer have all their files");
-  return plan;
-}
-
 Task<std::vector<ReturnPlan>> survey_deletions(Links& calls, const std::vector<DeletionNote>& notes, bool prepares) {
-  KeptLogsQuery query{.prepares = prepares};
-  for (const DeletionNote& note : notes) query.ids.push_back(note.id);
-  KeptSurvey survey;
-  const MetadataImagePtr image = calls.image();
+  std::vector<ReturnPlan> plans = co_await plan_returns(calls, notes, prepares, true);
+  if (!prepares || std::ranges::any_of(plans, &ReturnPlan::is_fetching)) co_return plans;
+  std::map<NodeId, std::vector<KeptJoin>> joins;
+  for (ReturnPlan& plan : plans)
+    for (KeptJoin& join : plan.joins) joins[NodeId{join.target.broker}].push_back(std::move(join));
+  if (joins.empty()) co_return plans;
+  std::set<Uuid> running;
   TaskGroup asking;
-  for (const auto& [id, broker] : image->cluster.brokers())
-    if (broker->is_active()) asking.spawn("ask for kept logs", survey_broker(calls, id, broker->epoch, query, survey));
+  for (auto& [broker, own] : joins)
+    asking.spawn("ask for joins", join_on_broker(calls, broker, std::move(own), running));
   co_await asking.close();
-  std::vector<ReturnPlan> plans;
-  plans.reserve(notes.size());
-  for (const DeletionNote& note : notes) plans.push_back(plan_return(note, survey.logs[note.id], survey.responding));
+  if (running.empty()) co_return co_await plan_returns(calls, notes, true, false);
+  for (ReturnPlan& plan : plans) plan.is_fetching = running.contains(plan.wanted.id);
   co_return plans;
 }
 

@@ -16,13 +16,12 @@ struct ReturnPlan {
   TopicReturn wanted;  // Without its name.
   std::int64_t offset_count = 0;
   std::string problem;       // Names the partitions that may lack records.
-  bool is_fetching = false;  // Some of those are still being copied from the tiered store.
+  bool is_fetching = false;  // Records are still being copied from the tiered store or another disk.
+  std::vector<KeptJoin> joins;
 };
 
-// Pure.  `responding` are the brokers that have reported their logs.
-ReturnPlan plan_return(const DeletionNote& note, const std::vector<KeptLog>& logs, const std::set<NodeId>& responding);
-
 // Returns a plan for each note, after the running brokers have caught up with this one.  See KeptLogsQuery.
+// With `prepares` the brokers also join the records that are spread over several disks.
 Task<std::vector<ReturnPlan>> survey_deletions(Links& calls, const std::vector<DeletionNote>& notes, bool prepares);
 
 // Connects the parts of a broker that take part in deletions.

@@ -7,14 +7,12 @@
 #include "server/broker/links/copying/link_copiers.h"
 #include "server/broker/links/driver/link_drivers.h"
 #include "server/broker/links/import/import_server.h"
+#include "server/broker/links/kept_log_calls.h"
 #include "server/broker/services/broker_services.h"
 #include "server/broker/tenants/tenant_store.h"
 #include "server/kraft/channel/node_services.h"
 #include "server/metadata/listener_view.h"
 #include "server/metadata/protections.h"
-#include "server/replica/partitions/kept_log_survey.h"
-#include "server/replica/partitions/remains_keeper.h"
-#include "server/replica/partitions/replica_manager.h"
 
 namespace muir::server {
 namespace {
@@ -22,7 +20,6 @@ namespace {
 constexpr std::chrono::seconds kLinkChangeTimeout{10};
 constexpr std::chrono::seconds kLinkCatchUpTimeout{10};
 constexpr std::chrono::milliseconds kLinkRetryInterval{50};
-constexpr std::chrono::seconds kFetchWaitMax{10};  // For removed records that are copied from the tiered store.
 constexpr std::chrono::seconds kDefaultsReportInterval{30};  // Controllers of other releases do not store them.
 constexpr std::size_t kCallsToOneBrokerMax = 1'200;          // Each proxy has a poll that waits at the driver.
 
@@ -48,6 +45,7 @@ Links::Links(const Services& services, NodeDialer dialer)
   copiers_ = std::make_unique<LinkCopiers>(*this);
   imports_ = std::make_unique<ImportServer>(*this);
   drivers_ = std::make_unique<LinkDrivers>(*this);
+  kept_logs_ = std::make_unique<KeptLogCalls>(*this);
 }
 
 Links::~Links() = default;
@@ -70,6 +68,7 @@ void Links::stop() {
   drivers_->stop();
   copiers_->stop();
   imports_->stop();
+  kept_logs_->stop();
   calls_.stop();
   for (auto& [id, connections] : connections_) connections.close();
 }
@@ -77,6 +76,7 @@ void Links::stop() {
 Task<void> Links::close() {
   stop();
   co_await tasks_.close();
+  co_await kept_logs_->close();
   co_await drivers_->close();
   co_await copiers_->close();
 }
@@ -144,30 +144,12 @@ Task<LinkReply> Links::serve(LinkCall call) {
   using Kind = PrivateCall::Kind;
   const Kind kind = find_link_call(call.verb).kind;
   if (kind == Kind::salt) co_return read_salt(*image(), call);
-  if (kind == Kind::kept_logs) co_return co_await survey_kept_logs(std::move(call));
+  if (call.verb == kKeptLogsVerb) co_await report_defaults();  // The command that adds a protection waits for it.
+  if (kind == Kind::kept_logs) co_return co_await kept_logs_->serve(std::move(call));
   if (kind == Kind::survey) co_return co_await copiers_->survey(std::move(call));
   if (kind == Kind::import_step) co_return co_await imports_->serve(std::move(call));
   if (kind != Kind::unknown && kind != Kind::change) co_return co_await drivers_->serve(std::move(call));
   co_return LinkError{"A broker does not serve this request about a link.", true};
-}
-
-Task<LinkReply> Links::survey_kept_logs(LinkCall call) {
-  const auto query = from_link_json<KeptLogsQuery>(call.body);
-  if (!query) co_return query.error();
-  co_await report_defaults();  // The command that adds a protection waits for this call.
-  const Instant deadline = shard().clock().now() + kFetchWaitMax;
-  std::vector<KeptLog> all;
-  for (const Uuid& id : query->ids) {
-    const auto note = find_deletion(*image(), id);
-    if (calls_.is_stopped()) co_return TimedCalls::stopped();
-    bool stays = note.has_value();
-    if (stays && query->prepares) stays = co_await broker().replica_manager.remains().hold(id);
-    if (!stays) continue;
-    KeptLogSurvey survey(broker().replicas, broker().logs, pool(), broker().replica_manager.remains().store, *note);
-    auto found = co_await survey.run(query->prepares, deadline);
-    std::ranges::move(found, std::back_inserter(all));
-  }
-  co_return to_link_json(all);
 }
 
 // The request is a task of the shard, because the channel to the controller closes after the broker.

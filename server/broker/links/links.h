@@ -14,6 +14,7 @@
 namespace muir::server {
 
 class ImportServer;
+class KeptLogCalls;
 class LinkCopiers;
 class LinkDrivers;
 class MetadataPublisher;
@@ -56,7 +57,6 @@ class Links final : public LinkContext, public MetadataSubscriber {
   Task<LinkReply> call(NodeId broker, LinkCall call, std::chrono::milliseconds timeout) override;
 
  private:
-  Task<LinkReply> survey_kept_logs(LinkCall call);
   bool has_unreported_defaults(const MetadataImage& image) const;
   Task<void> send_defaults();
   Task<void> announce(std::int64_t metadata_end);
@@ -78,6 +78,7 @@ class Links final : public LinkContext, public MetadataSubscriber {
   std::unique_ptr<LinkCopiers> copiers_;
   std::unique_ptr<ImportServer> imports_;
   std::unique_ptr<LinkDrivers> drivers_;
+  std::unique_ptr<KeptLogCalls> kept_logs_;
 };
 
 }  // namespace muir::server

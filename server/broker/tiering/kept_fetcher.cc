@@ -2,10 +2,8 @@
 
 #include <algorithm>
 
-#include "server/errors/replica_errc.h"
-#include "server/replica/partitions/partition.h"
-#include "storage/disk/file_system_space.h"
 #include "storage/disk/memory_file.h"
+#include "storage/log/kept_pieces.h"
 #include "wire/record/batch.h"
 
 namespace muir::server {
@@ -31,12 +29,6 @@ const storage::RemoteSegment* segment_with(const storage::RemoteSegments& segmen
   const auto all = segments.containing(offset);
   const auto rank = [](const storage::RemoteSegment* one) { return one->epochs.back().epoch; };
   return all.empty() ? nullptr : *std::ranges::max_element(all, {}, rank);
-}
-
-// The live logs need the disk more, and the RemainsKeeper removes kept logs from one that is nearly full.  Blocks.
-bool has_room(const std::string& directory, std::int64_t bytes) {
-  const auto space = storage::file_system_space(directory);
-  return !space || bytes < space->usable_bytes - storage::free_bytes_min(space->total_bytes);
 }
 
 // Appends the next batches.  Blocks.
@@ -74,11 +66,6 @@ void download_some(storage::SegmentStore& store, storage::Disk& disk, const std:
   if (!done) download.error = done.error().message();
 }
 
-Task<Result<void>> fill_beside(Partition& source, const std::string& directory, storage::OffsetRange range) {
-  const auto log = source.shared_log();
-  co_return co_await log->retention().fill_kept_log(directory, range.begin, range.end);
-}
-
 }  // namespace
 
 Task<bool> KeptFetcher::fetch(storage::Disk& disk, KeptFetch fetch, Instant deadline) {
@@ -109,15 +96,17 @@ Task<std::string> KeptFetcher::fetch_all(storage::Disk& disk, const KeptFetch& f
   while (!context_.is_stopping) {
     const auto read_mark = [&] { return storage::read_kept_mark(disk, fetch.path).run_inline(); };
     const auto mark = co_await pool_.run(read_mark);
-    if (!mark || mark->remote.empty()) break;
-    const storage::OffsetRange lacking = mark->remote.back();
+    if (!mark || mark->lacking.empty()) break;
+    const storage::OffsetRange lacking = mark->lacking.back();
     const storage::RemoteSegments* const segments = metadata_.segments_of(fetch.source);
     if (!is_read || segments == nullptr) co_return "the remote log metadata is not available";
     const storage::RemoteSegment* const segment = segment_with(*segments, lacking.end + -1);
     if (segment == nullptr) co_return fmt::format("no remote segment has offset {}", lacking.end.value - 1);
     const Offset begin = std::max(lacking.begin, segment->start_offset);
     Download download{{partition, *segment, owner.tenant}, {begin, lacking.end}, begin};
-    const auto measure = [&] { return has_room(fetch.path, download.address.segment.size_bytes); };
+    const auto measure = [&] {
+      return storage::has_room_for_kept_bytes(fetch.path, download.address.segment.size_bytes);
+    };
     const bool fits = co_await pool_.run(measure);
     if (!fits) co_return "the disk has no room for them";
     const auto call_store = [&] { download_some(*context_.broker.store, disk, fetch.path, download); };
@@ -128,15 +117,7 @@ Task<std::string> KeptFetcher::fetch_all(storage::Disk& disk, const KeptFetch& f
     }
     if (!download.error.empty()) co_return download.error;
     download.file.reset();
-    const auto fill = [&](Partition& source) { return fill_beside(source, fetch.path, download.wanted); };
-    auto filled = co_await context_.broker.replicas.on_partition(fetch.source, fill);
-    // Without a replica on this broker, nothing else changes the kept log.
-    const auto fill_alone = [&] {
-      return storage::add_fetched_segment(disk, fetch.path, download.wanted).run_inline();
-    };
-    if (filled.error() == ReplicaErrc::not_leader_or_follower ||
-        filled.error() == ReplicaErrc::unknown_topic_or_partition)
-      filled = co_await pool_.run(fill_alone);
+    const auto filled = co_await fill_kept_log(context_.broker.replicas, pool_, disk, fetch, download.wanted);
     if (!filled) co_return filled.error().message();
   }
   co_return "";

@@ -249,7 +249,7 @@ class DeletionRequest {
     if (!problem.empty()) problems_ += fmt::format(" {}: {}.", shown(note.topic), problem);
   }
 
-  // A move of a replica begins a new note, under which nothing may have been removed.  One note remains.
+  // A new partition begins a new note, under which nothing may have been removed.  One note remains.
   Task<void> drop_empty_notes() {
     co_await survey(false);
     for (std::size_t i = notes_.size(); i-- > 0 && notes_.size() > 1;)
@@ -280,9 +280,8 @@ class DeletionRequest {
     if (!problems_.empty()) co_return LinkError{"Nothing was undeleted." + problems_, true};
     co_await survey(true);
     if (std::ranges::any_of(plans_, &ReturnPlan::is_fetching))
-      co_return LinkError{
-          "Nothing was undeleted yet. The brokers are copying records from the tiered store. Repeat the command.",
-          true};
+      co_return LinkError{"Nothing was undeleted yet. The brokers are collecting the records. Repeat the command.",
+                          true};
     DeletionChange change{.prepared_ms = began_ms};
     json::array rows;
     for (std::size_t i = 0; i < notes_.size(); ++i) {

@@ -288,7 +288,7 @@ Housekeeping Controller::sweep_deletions(const ControllerRequest& context) {
   RecordBatch records = RecordBatch::unlimited();
   // Each step reads the image, so only one of them may write.
   const DecideContext deciding = context_for(context);
-  for (const auto step : {&remove_old_notes, &continue_notes_of_defaults, &renew_notes_of_moved_topics})
+  for (const auto step : {&remove_old_notes, &continue_notes_of_defaults, &renew_notes_of_grown_topics})
     if (records.empty()) step(deciding, records);
   const bool has_more = !records.empty();
   return {.records = records.take(), .has_more = has_more};

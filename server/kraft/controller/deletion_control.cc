@@ -75,6 +75,18 @@ void add_holders(const std::vector<KeptLog>& logs, Replicas& replicas) {
   }
 }
 
+// Followers do not take batches of a later epoch than their leader has.  A log without records may know no epoch.
+std::int64_t first_leader_epoch(const MetadataImage& image, const DeletionNote& note, const TopicReturn& wanted) {
+  std::int64_t epoch = note.leader_epoch;
+  for (const auto& logs : wanted.in_sync)
+    for (const KeptLog& log : logs) epoch = std::max(epoch, std::int64_t{log.leader_epoch} + 1);
+  if (const auto deleted = find_deletion(image, note.source_id)) epoch = std::max(epoch, deleted->leader_epoch);
+  if (const TopicImage* const source = image.topics.find(note.source_id))
+    for (const auto& [index, partition] : source->partitions)
+      epoch = std::max(epoch, std::int64_t{partition->leader_epoch.value} + 1);
+  return epoch;
+}
+
 LinkResult<> write_return(const DecideContext& context, const TopicReturn& wanted, RecordBatch& records) {
   const MetadataImage& image = context.image();
   auto note = find_deletion(image, wanted.id);
@@ -90,9 +102,7 @@ LinkResult<> write_return(const DecideContext& context, const TopicReturn& wante
     note->set_former_retention(RetentionSettings(context).highest(*source).at_least(note->former_retention()));
   records.add(wire::TopicRecord{.name = wanted.name, .topic_id = wanted.id});
   write_link_configs(image, {ConfigResourceType::TOPIC, wanted.name}, std::exchange(note->settings, {}), records);
-  for (const auto& logs : wanted.in_sync)
-    for (const KeptLog& log : logs)
-      note->leader_epoch = std::max(note->leader_epoch, std::int64_t{log.leader_epoch} + 1);
+  note->leader_epoch = first_leader_epoch(image, *note, wanted);
   const RecordOptions options = context.record_options();
   for (std::size_t i = 0; i < wanted.in_sync.size(); ++i) {
     const PartitionId index{static_cast<std::int32_t>(i)};
@@ -112,7 +122,6 @@ LinkResult<> write_return(const DecideContext& context, const TopicReturn& wante
     origin.emplace("name", note->topic);
   write_link_configs(image, origin_resource(wanted.id), origin, records);
   note->has_returned = true;
-  note->directories.clear();
   note->until_ms = std::max(note->until_ms, context.request.wall_ms + kReturnedNoteMsMin);
   write_note(image, *note, records);
   return {};

@@ -61,9 +61,6 @@ void note_deleted_records(const DecideContext& context, const TopicImage& topic,
   DeletionNote note = note_about(context, topic, user);
   note.source_id = std::exchange(note.id, context.new_uuid());
   note.set_former_retention(former);
-  for (const auto& [index, partition] : topic.partitions)
-    for (const NodeId node : note.partitions[static_cast<std::size_t>(index.value)].replicas)
-      note.directories.push_back(partition->directory_of(node));
   std::erase_if(note.settings,
                 [](const auto& one) { return one.first.starts_with("remote.") || one.first.starts_with("local."); });
   write_note(context.image(), note, records);
@@ -112,7 +109,7 @@ void remove_old_notes(const DecideContext& context, RecordBatch& records) {
   }
 }
 
-void renew_notes_of_moved_topics(const DecideContext& context, RecordBatch& records) {
+void renew_notes_of_grown_topics(const DecideContext& context, RecordBatch& records) {
   const RetentionSettings settings(context);
   std::set<std::string_view> seen;
   for (const DeletionEntry& entry : deletions_with_prefix(context.image(), "")) {

@@ -23,8 +23,8 @@ void remove_note(const MetadataImage& image, const Uuid& id, RecordBatch& record
 
 // Removes some of the notes that have expired, or exceed the room of their tenant.
 void remove_old_notes(const DecideContext& context, RecordBatch& records);
-// Adds a note for some of the topics whose last one no longer fits their partitions.
-void renew_notes_of_moved_topics(const DecideContext& context, RecordBatch& records);
+// Adds a note for some of the topics that have got partitions since their last one.
+void renew_notes_of_grown_topics(const DecideContext& context, RecordBatch& records);
 
 // Fails if the records do not fit into a batch of the metadata log together.
 ApiError problem_with_notes(const RecordBatch& notes, const RecordBatch& others = {});

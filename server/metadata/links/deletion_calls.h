@@ -12,6 +12,7 @@ namespace muir::server {
 
 // The calls about deletions have the form of those about links (docs/internals/formats/private-calls.md).
 inline constexpr std::string_view kDeletionChangeVerb = "undo.change", kKeptLogsVerb = "undo.survey";
+inline constexpr std::string_view kKeptJoinVerb = "undo.join", kKeptReadVerb = "undo.read";
 inline constexpr std::int16_t kLinksLevelOfUndo = 2;  // Nodes with this level of muir.links serve them.
 
 template <class Body>
@@ -36,7 +37,13 @@ struct KeptLogsQuery {
 };
 BOOST_DESCRIBE_STRUCT(KeptLogsQuery, (), (ids, prepares))
 
-// One replica that a broker has kept.
+struct KeptRange {
+  std::int64_t begin = -1;
+  std::int64_t end = -1;
+};
+BOOST_DESCRIBE_STRUCT(KeptRange, (), (begin, end))
+
+// One replica that a broker has kept.  By itself it would return the offsets from `start` to `end`.
 struct KeptLog {
   Uuid id;
   std::int32_t partition = 0;
@@ -50,10 +57,42 @@ struct KeptLog {
   std::optional<std::set<std::int64_t>> aborted;  // See DeletionNote::Cut.  Not set if it is unknown.
   bool is_damaged = false;                        // Files are missing or shortened.
   bool is_fetching = false;                       // Records are still being copied from the tiered store.
+
+  // The rest is only used for removed records.  Earlier releases do not send it.
+  KeptRange removed;            // The replica knows that these were removed.
+  std::vector<KeptRange> held;  // It has those of these ranges intact.  Sorted.
+  bool knows_start = true;      // No earlier ones were removed.
+  bool knows_end = true;        // No later ones.
 };
 BOOST_DESCRIBE_STRUCT(KeptLog, (),
                       (id, partition, broker, broker_epoch, directory, start, end, leader_epoch, is_whole, aborted,
-                       is_damaged, is_fetching))
+                       is_damaged, is_fetching, removed, held, knows_start, knows_end))
+
+// Asks a broker to extend its log `target` down to `start`, with the records of `sources`.
+struct KeptJoin {
+  KeptLog target;
+  std::int64_t start = 0;
+  std::vector<KeptLog> sources;
+};
+BOOST_DESCRIBE_STRUCT(KeptJoin, (), (target, start, sources))
+
+// These two carry the arguments and the result of storage::read_kept_batches().
+struct KeptReadQuery {
+  Uuid id;
+  std::int32_t partition = 0;
+  Uuid directory;
+  KeptRange wanted;
+  std::int64_t position = 0;
+  std::int64_t plain_end = 0;
+};
+BOOST_DESCRIBE_STRUCT(KeptReadQuery, (), (id, partition, directory, wanted, position, plain_end))
+
+struct KeptReadResult {
+  std::int64_t begin = -1;
+  std::int64_t position = -1;
+  std::string base64;
+};
+BOOST_DESCRIBE_STRUCT(KeptReadResult, (), (begin, position, base64))
 
 struct TopicReturn {
   Uuid id;

@@ -31,6 +31,9 @@ void read_as_body(ByteView bytes) {
   read_twice<ProxyPoll>(call->body);
   read_twice<LinkStatus>(call->body);
   read_twice<DeletionChange>(call->body);
+  read_twice<KeptJoin>(call->body);
+  read_twice<KeptReadQuery>(call->body);
+  read_twice<KeptReadResult>(call->body);
   if (const auto query = from_link_json<DeletionQuery>(call->body)) matches_wildcards(query->topic, query->new_name);
   if (const auto link = from_link_json<LinkRecord>(call->body))
     CHECK(to_link_json(link_of_configs(link->name, to_configs(*link))) == to_link_json(*link));

@@ -6,6 +6,7 @@
 #include "server/replica/partitions/partition.h"
 #include "server/replica/partitions/remote_logs.h"
 #include "server/replica/partitions/returned_replicas.h"
+#include "storage/log/kept_pieces.h"
 
 namespace muir::server {
 namespace {
@@ -17,7 +18,23 @@ Task<Result<void>> complete_records(Partition& source) {
   co_return ok();
 }
 
+Task<Result<void>> fill_beside(Partition& source, const std::string& directory, storage::OffsetRange offsets) {
+  const auto log = source.shared_log();
+  co_return co_await log->retention().fill_kept_log(directory, offsets.begin, offsets.end);
+}
+
 }  // namespace
+
+Task<Result<void>> fill_kept_log(HostedReplicas& replicas, Pool& pool, storage::Disk& disk, const KeptFetch& fetch,
+                                 storage::OffsetRange offsets) {
+  const auto fill = [&](Partition& source) { return fill_beside(source, fetch.path, offsets); };
+  const auto filled = co_await replicas.on_partition(fetch.source, fill);
+  if (filled.error() != ReplicaErrc::not_leader_or_follower &&
+      filled.error() != ReplicaErrc::unknown_topic_or_partition)
+    co_return filled;
+  const auto fill_alone = [&] { return storage::add_fetched_segment(disk, fetch.path, offsets).run_inline(); };
+  co_return co_await pool.run(fill_alone);
+}
 
 Task<std::vector<KeptLog>> KeptLogSurvey::run(bool prepares, Instant deadline) {
   const bool completes = prepares && note_.is_of_records();
@@ -27,8 +44,7 @@ Task<std::vector<KeptLog>> KeptLogSurvey::run(bool prepares, Instant deadline) {
   }
   std::vector<Found> all = co_await find(prepares);
   std::set<std::string> running;
-  if (completes && store_.fetch &&
-      std::ranges::any_of(all, [](const Found& one) { return !one.mark.remote.empty(); })) {
+  if (completes && store_.fetch && std::ranges::any_of(all, &Found::needs_store)) {
     running = co_await fetch_tiered_records(all, deadline);
     all = co_await find(prepares);
   }
@@ -36,7 +52,7 @@ Task<std::vector<KeptLog>> KeptLogSurvey::run(bool prepares, Instant deadline) {
   for (Found& found : all) {
     const auto compare = [&](Partition& source) { return compare_with_source(source, found, prepares); };
     if (note_.is_of_records()) static_cast<void>(co_await replicas_.on_partition(source_of(found), compare));
-    found.log.is_fetching = running.contains(found.path) && !found.mark.remote.empty();
+    found.log.is_fetching = running.contains(found.path) && found.needs_store();
     logs.push_back(std::move(found.log));
   }
   co_return logs;
@@ -69,17 +85,25 @@ std::optional<KeptLogSurvey::Found> KeptLogSurvey::read(const std::string& log_d
   const auto segments = storage::measure_segments(logs_.disk(), path).run_inline();
   if (!segments || (!segments->first && !note_.is_of_records())) return std::nullopt;
   Offset first = segments->first.value_or(mark->end);
-  if (!mark->remote.empty()) first = prepares ? mark->remote.back().end : std::min(first, mark->remote.front().begin);
+  if (!mark->lacking.empty())
+    first = prepares || !mark->is_tiered ? mark->lacking.back().end : std::min(first, mark->lacking.front().begin);
   const bool lacks_start = mark->start < first && !note_.settings.contains("remote.storage.enable");
   const bool is_damaged = segments->bytes < mark->bytes ||
                           (prepares && storage::has_damaged_end(logs_.disk(), segments->last_path, *mark).run_inline());
+  std::vector<KeptRange> held;
+  for (const auto& [begin, end] : storage::held_ranges(*mark, *segments, !prepares))
+    if (note_.is_of_records() && !is_damaged) held.push_back({begin.value, end.value});
   return Found{{.id = note_.id,
                 .partition = partition.value,
                 .start = lacks_start ? first.value : mark->start.value,
                 .end = mark->end.value,
                 .leader_epoch = mark->leader_epoch.value,
                 .is_whole = mark->is_whole && !lacks_start && !is_damaged,
-                .is_damaged = is_damaged || lacks_start},
+                .is_damaged = is_damaged || lacks_start,
+                .removed = {mark->start.value, mark->end.value},
+                .held = std::move(held),
+                .knows_start = mark->knows_start,
+                .knows_end = mark->knows_end},
                path,
                *mark};
 }
@@ -89,7 +113,7 @@ Task<std::set<std::string>> KeptLogSurvey::fetch_tiered_records(const std::vecto
   std::set<std::string> running;
   for (const bool waits : {false, true}) {
     for (const Found& found : all) {
-      if (found.mark.remote.empty()) continue;
+      if (!found.needs_store()) continue;
       KeptFetch fetch{found.path, note_.topic, source_of(found)};
       const Instant until = waits ? deadline : Instant();
       const bool goes_on = co_await store_.fetch(std::move(fetch), until);
@@ -107,10 +131,18 @@ Task<Result<void>> KeptLogSurvey::compare_with_source(Partition& source, Found& 
   const bool takes_removals =
       LogManager::dir_of(found.path) == LogManager::dir_of(log.directory()) &&
       (config.kept_id == kept.id || (!found.mark.is_closed && std::ranges::count(config.former_kept_ids, kept.id) > 0));
-  if (takes_removals && kept.end < log.log_start_offset().value) {
-    const Offset first = source.log().compactor().cleanable().segments.front().base_offset;
-    if (prepares || found.mark.is_closed || (kept.end < first.value && !config.is_tiered)) kept.is_whole = false;
-    if (!prepares) kept.end = log.log_start_offset().value;
+  const std::int64_t start = log.log_start_offset().value;
+  kept.knows_end |= takes_removals && !found.mark.is_closed;
+  if (takes_removals && kept.end < start) {
+    kept.removed.end = start;
+    // Until the command copies them, the log or the store has the last records.
+    const std::int64_t first = source.log().compactor().cleanable().segments.front().base_offset.value;
+    const std::int64_t begin = config.is_tiered ? kept.end : std::max(kept.end, first);
+    if (!prepares && !found.mark.is_closed && begin < start) {
+      if (kept.end < begin) kept.start = begin;
+      kept.end = start;
+      kept.held.push_back({begin, start});
+    }
   }
   if (!prepares) co_return ok();
   co_return co_await find_aborted(source, kept);

@@ -13,7 +13,7 @@ class LogManager;
 class Pool;
 class RemoteLogs;
 
-// A kept log whose mark lists records that are only in the tiered store.
+// A kept log that lacks records.
 struct KeptFetch {
   std::string path;
   std::string topic;    // The name of `source` when it lost them.
@@ -26,6 +26,10 @@ struct KeptStore {
   // Begins to copy those records, unless that is running, and waits until the deadline.  Returns whether it goes on.
   std::function<Task<bool>(KeptFetch fetch, Instant deadline)> fetch;
 };
+
+// Calls storage::add_fetched_segment() while no replica changes the kept log.
+Task<Result<void>> fill_kept_log(HostedReplicas& replicas, Pool& pool, storage::Disk& disk, const KeptFetch& fetch,
+                                 storage::OffsetRange offsets);
 
 // Finds the kept logs of one note on this broker, and checks them.  Used on the shard of the ReplicaManager.
 class KeptLogSurvey {
@@ -43,6 +47,8 @@ class KeptLogSurvey {
     KeptLog log;
     std::string path;
     storage::KeptMark mark;
+
+    bool needs_store() const { return mark.is_tiered && !mark.lacking.empty(); }
   };
 
   Task<std::vector<Found>> find(bool prepares);

@@ -220,6 +220,9 @@ Task<Result<void>> LogDirMoves::swap(PartitionPtr partition, FuturePtr future) {
   const TopicIdPartition id = partition->id();
   const std::string directory = partition->log().directory();
   co_await drop_cleaner_checkpoint(id, directory);
+  // This can take long, and Kafka does not start while there are two live logs.
+  const auto current = partition->shared_log();
+  co_await complete_kept_log(id, *current, false);
   const auto config = partition->log().config();
   const PartitionMover::Promote promote = [this, &id, &config, future](std::string from) {
     const storage::Log& log = future->log();

@@ -53,6 +53,26 @@ void begin_recovery_checkpoint(LogDir& dir) {
              field("error", written.error().message()));
 }
 
+// Logs with the same leader epoch at an offset are equal up to there.
+bool has_all_records_of(storage::Log& log, const storage::Log& other) {
+  const Offset end = other.log_end_offset();
+  if (end <= other.log_start_offset()) return true;
+  return log.gaps().all().empty() && log.log_start_offset() <= other.log_start_offset() &&
+         end <= log.log_end_offset() &&
+         log.leader_epochs().epoch_for_offset(end + -1) == other.leader_epochs().epoch_for_offset(end + -1);
+}
+
+// Returns the new path.
+Result<std::string> rename_to_stray(storage::Disk& disk, const storage::FoundPartition& found) {
+  const std::string parent = storage::parent_directory(found.path);
+  const std::string stray =
+      parent + "/" + storage::unique_directory_name(found.name.topic, found.name.partition, storage::kStrayDirSuffix);
+  auto done = disk.rename(found.path, stray).get();
+  if (done) done = disk.sync_directory(parent).get();
+  if (!done) return done.error();
+  return stray;
+}
+
 // Returns false for remains, and for a directory that a crash has left before it became that.
 bool has_unknown_records(storage::Disk& disk, const std::string& stray) {
   const auto names = disk.list(stray).get();
@@ -230,11 +250,31 @@ Result<void> LogLoading::load(Dir& dir, const storage::FoundPartition& found) {
   const PartitionKey key{topic_id->value_or(kZeroUuid), found.name.partition};
   if (!*topic_id && is_unfinished(found))
     return storage::remove_partition_directory(manager_.disk_, found.path).run_inline();
-  if (!*topic_id || !plan_.is_assigned_here(key)) return make_stray(dir, found);
+  if (!*topic_id) return make_stray(dir, found);
+  if (!plan_.is_assigned_here(key)) return leave(dir, found, key);
   const bool has_other_name =
       found.name.state == State::live && plan_.topic_id_of && plan_.topic_id_of(found.name.topic) != key.topic_id;
   if (has_other_name && plan_.has_deletion && !plan_.has_deletion(key.topic_id)) return make_stray(dir, found);
   return open(dir, found, key);
+}
+
+// The first segment may be the only one with records that an undelete is to return.
+Result<void> LogLoading::leave(Dir& dir, const storage::FoundPartition& found, const PartitionKey& key) {
+  const bool is_of_topic = plan_.topic_id_of && plan_.topic_id_of(found.name.topic) == key.topic_id;
+  if (!is_of_topic || found.name.state != storage::PartitionDirectory::State::live) return make_stray(dir, found);
+  const storage::LogConfig config = plan_.config_of(found.name.topic);
+  if (!config.kept_id.is_zero() || !config.former_kept_ids.empty()) {
+    const auto log = manager_.open_log({.directory = found.path,
+                                        .config = config,
+                                        .topic_id = key.topic_id,
+                                        .clean_shutdown = dir.was_clean,
+                                        .recovery_point = offset_of(dir.checkpoints.recovery_points, found.name),
+                                        .log_start_offset = offset_of(dir.checkpoints.log_start_offsets, found.name),
+                                        .keeps_synced_records = true},
+                                       found.name.topic);
+    if (log) static_cast<void>((*log)->retention().complete_kept_log(true).run_inline());
+  }
+  return make_stray(dir, found);
 }
 
 Result<void> LogLoading::open(Dir& dir, const storage::FoundPartition& found, const PartitionKey& key) {
@@ -281,7 +321,6 @@ Result<void> LogLoading::open(Dir& dir, const storage::FoundPartition& found, co
   ++dir.managed->partitions;
   auto& logs = is_future ? manager_.futures_ : manager_.loaded_;
   if (logs.contains(key)) {
-    log_warn("Found a second log of a partition", field("dir", found.path));
     duplicates_.emplace_back(key, std::move(opened));
   } else {
     logs.emplace(key, std::move(opened));
@@ -294,7 +333,8 @@ bool LogLoading::is_in_assigned_dir(const PartitionKey& key, const storage::Log&
 }
 
 // A crash while a future replica took its place left two logs of one partition.  Only the one that was in use until
-// then, or the one that took over, can be the longer (ADR 65); the other is kept as a stray, for a person to look at.
+// then, or the one that took over, can be the longer (ADR 65).  If it has all records of the other, that expires as
+// remains do.  Otherwise the other stays as a stray, for a person to look at.
 Result<void> LogLoading::resolve(const PartitionKey& key, OpenedLog second) {
   const auto name = parsed_name_of(second.log->directory());
   const bool is_future = name.state == storage::PartitionDirectory::State::future;
@@ -302,8 +342,10 @@ Result<void> LogLoading::resolve(const PartitionKey& key, OpenedLog second) {
   const auto first = logs.find(key);
   if (first != logs.end()) {
     const bool second_is_assigned = is_in_assigned_dir(key, *second.log);
-    if (!is_future && !second_is_assigned && !is_in_assigned_dir(key, *first->second.log))
+    if (!is_future && !second_is_assigned && !is_in_assigned_dir(key, *first->second.log)) {
+      log_warn("Found a second log of a partition", field("dir", second.log->directory()));
       return ReplicaErrc::log_dir_duplicate;
+    }
     const auto ends = second.log->log_end_offset() <=> first->second.log->log_end_offset();
     if (ends > 0 || (ends == 0 && second_is_assigned)) std::swap(first->second, second);
   } else {
@@ -313,9 +355,21 @@ Result<void> LogLoading::resolve(const PartitionKey& key, OpenedLog second) {
   const std::string path = second.log->directory();
   auto* const managed = manager_.find(LogManager::dir_of(path));
   --managed->partitions;
+  if (!is_future) static_cast<void>(second.log->retention().complete_kept_log(true).run_inline());
+  const bool is_redundant = has_all_records_of(*first->second.log, *second.log);
   second.log.reset();
-  Dir dir{managed};
-  return make_stray(dir, {path, name});
+  const Dir dir{managed};
+  if (!is_redundant) {
+    log_warn("Found a second log of a partition", field("dir", path));
+    return make_stray(dir, {path, name});
+  }
+  log_info("Keeping the former log of an interrupted move as remains", field("dir", path));
+  const auto renamed = rename_to_stray(manager_.disk_, {path, name});
+  if (!renamed) return renamed.error();
+  // Without this file, as on a full disk, it stays a stray.
+  if (manager_.disk_.open(*renamed + "/" + std::string(storage::kRemainsFile), storage::OpenMode::create).get())
+    return manager_.disk_.sync_directory(*renamed).get();
+  return ok();
 }
 
 // The log that a future one was copied from is gone, with its directory: the copy is the best there is.  Where a
@@ -375,14 +429,11 @@ bool LogLoading::is_unfinished(const storage::FoundPartition& found) const {
 }
 
 Result<void> LogLoading::make_stray(const Dir& dir, const storage::FoundPartition& found) {
-  const std::string& parent = dir.managed->dir.path;
-  const std::string stray =
-      storage::unique_directory_name(found.name.topic, found.name.partition, storage::kStrayDirSuffix);
+  const auto stray = rename_to_stray(manager_.disk_, found);
+  if (!stray) return stray.error();
   log_warn("Keeping unassigned or duplicate partition directory as stray", field("dir", found.path),
-           field("as", stray));
-  const auto renamed = manager_.disk_.rename(found.path, parent + "/" + stray).get();
-  if (!renamed) return renamed.error();
-  return manager_.disk_.sync_directory(parent).get();
+           field("as", stray->substr(dir.managed->dir.path.size() + 1)));
+  return ok();
 }
 
 }  // namespace muir::server

@@ -42,6 +42,7 @@ class LogLoading {
   Result<void> load(Dir& dir, const storage::FoundPartition& found);
   Result<void> open(Dir& dir, const storage::FoundPartition& found, const PartitionKey& key);
   bool is_unfinished(const storage::FoundPartition& found) const;
+  Result<void> leave(Dir& dir, const storage::FoundPartition& found, const PartitionKey& key);
   Result<void> make_stray(const Dir& dir, const storage::FoundPartition& found);
   void correct_recovery_points(Dir& dir);
   void give_up(Dir& dir);

@@ -17,6 +17,12 @@ Result<void> settle_restored_log(storage::Log& log, Offset start, Offset high_wa
   return log.gaps().first() ? log.flusher().flush().run_inline() : ok();
 }
 
+// Returns whether compaction has removed the last of the removed records.  Blocks.
+bool has_compacted_end(storage::Disk& disk, const std::string& path, const storage::KeptMark& mark) {
+  const auto files = storage::measure_segments(disk, path).run_inline();
+  return mark.last_batch < 0 && files && mark.bytes <= files->bytes;
+}
+
 }  // namespace
 
 void LogManager::keep_loaded(const std::function<std::string(const Uuid&, const std::string&)>& kept_as) {
@@ -54,10 +60,14 @@ Task<Result<std::optional<OpenedLog>>> LogManager::restore(Pool& pool, TopicIdPa
     if (!forgotten) co_return forgotten.error();
     const std::string live =
         managed->dir.path + "/" + storage::partition_directory_name(id.topic.name, id.key.partition);
-    // Records that are still in the store leave a gap, which could hide the marker of an aborted transaction.
-    const Offset start = mark->remote.empty() ? mark->start : mark->remote.back().end;
+    // Records that are still lacking leave a gap, which could hide the marker of an aborted transaction.
+    const Offset start = mark->lacking.empty() ? mark->start : std::max(mark->start, mark->lacking.back().end);
+    Offset high_watermark = mark->high_watermark;
     const auto open = [&]() -> Result<std::unique_ptr<storage::Log>> {
-      auto done = mark->remote.empty() ? ok() : storage::remove_kept_segments(disk_, path, start).run_inline();
+      const bool may_end_early = !config.original_id.is_zero() && has_compacted_end(disk_, path, *mark);
+      auto done = mark->lacking.empty()
+                      ? ok()
+                      : storage::remove_kept_segments(disk_, path, mark->lacking.back().end).run_inline();
       // The name of the directory has the topic id too, and opening the log stores it again.
       if (done && !storage::read_partition_metadata(disk_, path).run_inline())
         done = disk_.remove(fmt::format("{}/{}", path, storage::kPartitionMetadataFile)).get();
@@ -74,7 +84,9 @@ Task<Result<std::optional<OpenedLog>>> LogManager::restore(Pool& pool, TopicIdPa
                            .keeps_synced_records = true,
                            .high_watermark = mark->high_watermark},
                           id.topic.name);
-      if (log) done = settle_restored_log(**log, start, mark->high_watermark);
+      if (log && may_end_early && (*log)->recovery().bytes_cut == 0)
+        high_watermark = std::min(high_watermark, (*log)->log_end_offset());
+      if (log) done = settle_restored_log(**log, start, high_watermark);
       if (log && !done) log = done.error();
       done =
           log ? disk_.remove(fmt::format("{}/{}", live, storage::kRemainsFile)).get() : disk_.rename(live, path).get();
@@ -83,7 +95,7 @@ Task<Result<std::optional<OpenedLog>>> LogManager::restore(Pool& pool, TopicIdPa
     auto log = co_await pool.run(open);
     if (!log) co_return log.error();
     ++managed->partitions;
-    co_return std::optional(OpenedLog{std::move(*log), mark->high_watermark});
+    co_return std::optional(OpenedLog{std::move(*log), high_watermark});
   }
   co_return std::optional<OpenedLog>();
 }

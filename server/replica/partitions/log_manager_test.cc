@@ -419,6 +419,8 @@ TEST_F(LogManagerTest, OfTwoLogsOfOnePartitionTheLongerStays) {
   EXPECT_EQ(logs->take(id_of(2).key)->log->directory(), "/a/t-2") << "where the metadata has it";
   for (const char* name : {"t-0", "t-1", "t-2"})
     EXPECT_NE(disk.exists(std::string("/a/") + name), disk.exists(std::string("/b/") + name));
+  const auto is_remains = [](const std::string& path) { return path.ends_with("-stray/muir-remains"); };
+  EXPECT_EQ(std::ranges::count_if(disk.paths(), is_remains), 3) << "the others expire";
 }
 
 TEST_F(LogManagerTest, TwoLogsOfWhichTheMetadataKnowsNeitherStopTheStart) {

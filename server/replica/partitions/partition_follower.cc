@@ -7,6 +7,7 @@
 #include "server/replica/partitions/hidden_divergence.h"
 #include "server/replica/partitions/partition.h"
 #include "server/replica/partitions/remote_logs.h"
+#include "server/replica/partitions/returned_replicas.h"
 #include "server/replica/partitions/storage_wait.h"
 #include "server/runtime/log.h"
 #include "server/runtime/metrics/shard_metrics.h"
@@ -200,6 +201,7 @@ Task<Result<void>> PartitionFollower::truncate_to(Offset offset, Epoch leader_ep
   if (!follows_in(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;
   StorageWait waiting(core_.host.shard.clock().now());
   const bool stays_complete = has_all_deletions() && core_.log->high_watermark() <= offset;
+  if (offset < core_.log->log_start_offset()) co_await complete_kept_log(core_.id, *core_.log, false);
   auto truncated = co_await core_.log->truncator().truncate_to(offset);
   if (!truncated && storage::is_damage(truncated.error())) {
     const auto cut = co_await core_.log->gaps().cut_out_damage(offset);
@@ -219,6 +221,11 @@ Task<Result<void>> PartitionFollower::restart_at(Offset offset, Epoch leader_epo
   const auto self = core_.partition.shared_from_this();
   const auto turn = co_await core_.changes.turn();
   if (!follows_in(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;
+  // The leader has removed these records, and an undelete may need this copy of them.
+  const Offset removed_end = std::min(offset, core_.log->high_watermark());
+  if (!core_.log->config().kept_id.is_zero())
+    static_cast<void>(co_await core_.log->retention().increment_log_start_offset(removed_end));
+  co_await complete_kept_log(core_.id, *core_.log, false);
   const auto emptied = co_await core_.log->truncator().truncate_fully_and_start_at(offset);
   if (!emptied) co_return failures_.failed(emptied.error());
   co_await note_restart();

@@ -76,8 +76,16 @@ Task<Result<Offset>> PartitionUpkeep::delete_records(Offset offset, Instant dead
 
   const Offset wanted = offset == kHighWatermark ? core_.state.high_watermark() : offset;
   if (wanted < Offset{0}) co_return ReplicaErrc::offset_out_of_range;
+  const bool is_news = core_.log->log_start_offset() < wanted;
+  const bool keeps_records = !config.kept_id.is_zero();
   const auto raised = co_await raise_log_start(wanted);
   if (!raised) co_return raised.error();
+  // If a follower lacks these records, a crash must not make this replica forget that it has to keep them.
+  const auto& registration = core_.state.registration();
+  if (is_news && keeps_records && registration.isr.size() < registration.replicas.size() && core_.host.truncated) {
+    self->log_moved();
+    co_await core_.host.truncated();
+  }
 
   for (;;) {
     if (core_.stopped) co_return *core_.stopped;

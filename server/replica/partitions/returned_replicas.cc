@@ -73,7 +73,7 @@ void add_deletion_settings(const MetadataImage& image, const Uuid& topic_id, sto
   }
   config.former_retention_ms = former.ms;
   config.former_retention_bytes = former.bytes;
-  // No replica could return all records of the last note, so they stay until the controller has added the next one.
+  // The last note could not return the records of a new partition, so they stay until the controller adds a note.
   if (config.kept_id.is_zero() || fits_partitions(notes.back(), *topic)) return;
   config.retention_ms = former.ms;
   config.retention_bytes = former.bytes;

@@ -21,7 +21,7 @@ struct BatchAttributes {
   std::int32_t sequence = -1;
   bool is_transactional = false;
   wire::CompressionType codec = wire::CompressionType::none;
-  std::optional<std::int64_t> timestamp;  // Of all records.  The default is the current time.
+  std::optional<std::int64_t> timestamp;  // All records get it.  The default is the current time.
 };
 
 // Returns one batch.

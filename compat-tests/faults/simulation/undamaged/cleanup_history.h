@@ -8,7 +8,7 @@
 
 namespace muir::simulation {
 
-// What one broker removes from a topic.  It is derived from the settings by Kafka's rules, not by the product's code.
+// The limits by which one broker removes records.  They follow Kafka's rules, not the product's code.
 struct CleanupRule {
   static CleanupRule of(const Cluster& cluster, const std::string& topic, int broker);
 
@@ -66,7 +66,7 @@ class CleanupHistory {
   std::vector<Period> periods_;
   server::MetadataImagePtr image_;
   std::map<int, Settings> files_;
-  Time last_return_ = -1h;  // Of the whole topic.
+  Time last_return_ = -1h;  // The whole topic was last undeleted at this time.
   std::size_t undeleted_topics_ = 0;
 };
 

@@ -45,8 +45,10 @@ std::optional<std::string> ErasedReplicas::check(const ReplicaState& state) {
                                 state.partition.second.value);
   if (state.partition_epoch < progress.first_epoch) return std::nullopt;
   std::optional<std::string> erased;
+  Offset& highest_start = highest_starts_[state.partition];
+  highest_start = std::max(highest_start, state.start);
   if (state.end < progress.high_watermark) {
-    if (!may_have_missed_deletions(state.partition, progress) &&
+    if (highest_start < progress.high_watermark && !may_have_missed_deletions(state.partition, progress) &&
         !is_compacted_on_leader(cluster_, state.partition, progress.name, state.end, progress.high_watermark))
       erased = fmt::format("{} had the high watermark {}, and ends at {}", progress.name, progress.high_watermark.value,
                            state.end.value);
@@ -56,7 +58,13 @@ std::optional<std::string> ErasedReplicas::check(const ReplicaState& state) {
   if (state.start < state.end)
     progress.high_watermark = std::max(progress.high_watermark, std::min(state.high_watermark, state.end));
   const auto committed = cluster_.committed.find(state.partition);
-  if (committed == cluster_.committed.end() || committed->second.offset <= state.end) progress.last_complete = now();
+  const bool is_complete = committed == cluster_.committed.end() || committed->second.offset <= state.end;
+  const bool knows_it = progress.process.empty() || progress.process == this_process().name() ||
+                        server::contains(registration->isr, state.broker);
+  if (is_complete && knows_it) {
+    progress.last_complete = now();
+    progress.process = this_process().name();
+  }
   return erased;
 }
 
@@ -68,6 +76,7 @@ void ErasedReplicas::follow_image() {
       progress = {.name = progress.name,
                   .was_removed = true,
                   .last_complete = registration == nullptr ? progress.last_complete : now(),  // It may be undeleted.
+                  .process = registration == nullptr ? "none" : "",
                   .first_epoch = progress.last_epoch + 1,
                   .last_epoch = progress.last_epoch};
   }

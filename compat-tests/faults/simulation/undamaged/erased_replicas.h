@@ -11,8 +11,8 @@
 namespace muir::simulation {
 
 // Checks that no log ends below a high watermark that it has had, also after a restart.  Only a compacted log that has
-// been behind for delete.retention.ms may begin again, and a follower may cut a tail of which its leader has no batch
-// left.
+// been behind for delete.retention.ms may begin again, and a follower may cut a tail that is deleted or of which its
+// leader has no batch left.
 class ErasedReplicas {
  public:
   explicit ErasedReplicas(const Cluster& cluster) : cluster_(cluster) {}
@@ -32,6 +32,7 @@ class ErasedReplicas {
     bool was_removed = false;
     Offset high_watermark{0};
     Time last_complete = now();    // It had all committed records then, or did not exist yet.
+    std::string process;           // It had them.  Its successor cannot know that until it is in sync.
     std::int32_t first_epoch = 0;  // A broker with an earlier partition epoch has not learned of the last removal.
     std::int32_t last_epoch = 0;   // In the image.
   };
@@ -40,6 +41,7 @@ class ErasedReplicas {
 
   const Cluster& cluster_;
   std::map<std::pair<TopicPartition, NodeId>, Progress> replicas_;
+  std::map<TopicPartition, Offset> highest_starts_;
 };
 
 }  // namespace muir::simulation

@@ -36,6 +36,7 @@ constexpr AllowedAlarm kAllowedAlarms[] = {
     {"WARN Lost the leadership of the metadata quorum", AlarmCause::outage},
     {"WARN Heartbeat failed", AlarmCause::outage},
     {"WARN Controlled shutdown timed out", AlarmCause::outage},
+    {"WARN Closing connections that are busy after", AlarmCause::outage},  // A client or a peer is cut off.
     {"WARN A partition has no leader", AlarmCause::outage},
     {"WARN A coordinator waits for its log", AlarmCause::outage},
     {"WARN Request to another broker failed", AlarmCause::outage},

@@ -49,7 +49,7 @@ class TableHistory {
   const PartitionName partition_;
   const CleanupHistory& cleanup_;
   Random random_;
-  std::vector<Batch> batches_;                        // Those that were acknowledged, in the order of their offsets.
+  std::vector<Batch> batches_;                        // The acknowledged batches, in the order of their offsets.
   std::map<std::string, std::int64_t> last_offsets_;  // By key.
   std::set<std::string> uncertain_keys_;              // A batch without an acknowledgement had them.
   std::vector<int> ages_in_days_;                     // The last is that of the next batch.

@@ -161,7 +161,12 @@ std::string TableWorkload::verify() {
   cluster_.wait_until_whole();
   // A follower learns the high watermark with its next fetch.
   std::optional<std::string> fault;
-  if (!wait_until([&] { return !(fault = find_fault()); }, now() + kReadTimeMax, 2s)) violation("lost record", *fault);
+  const auto is_right = [&] {
+    // A request to delete may have waited for the controller until now.
+    if (fault && has_returned()) cluster_.wait_until_whole();
+    return !(fault = find_fault());
+  };
+  if (!wait_until(is_right, now() + kReadTimeMax, 2s)) violation("lost record", *fault);
   return fmt::format("end={} deleted={} returns={}", history.acknowledged_end(), history.deleted_end, returns_);
 }
 

@@ -40,7 +40,7 @@ class TableWorkload final : public Workload {
   ClusterClient operator_;
   const bool is_protected_;
   const bool is_deleted_at_times_;
-  std::string refusal_;  // Of the last undelete.
+  std::string refusal_;  // The last undelete has failed with this message.
   int returns_ = 0;
 };
 
