@@ -93,6 +93,7 @@ Result<std::vector<std::int64_t>> first_timestamps(storage::Disk& disk, const st
   return timestamps;
 }
 
+constexpr Instant::duration kLeaderLagMax = std::chrono::seconds(2);
 constexpr Instant::duration kDamagePauseMin = std::chrono::seconds(30);
 constexpr Instant::duration kDamagePauseMax = std::chrono::hours(1);
 
@@ -399,12 +400,15 @@ Task<Result<void>> LogCleaner::carry_out(storage::CleaningRound& round, const Ca
 void LogCleaner::give_up(const Candidate& candidate, const Error& error) {
   if (is_stopping_) return;
   if (error == ReplicaErrc::policy_violation) {
+    // The leader may not have applied the metadata of a new topic or an election yet.
+    const auto [failed, is_first] = uncleanable_.try_emplace(candidate.key);
+    failed->second = {candidate.dir, candidate.dirt.cleanable_bytes, kDamagePauseMin};
+    failed->second.retry_at = shard_.clock().now() + (is_first ? kLeaderLagMax : kDamagePauseMin);
+    if (is_first) return;
     log_warn("Not compacting a log, because its leader has not confirmed the log.cleanup.policy of this broker",
              field("topic", candidate.name.topic), field("partition", candidate.name.partition.value));
     troubles().report(Job::compaction, subject_of_cleaning(candidate.name),
                       "the leader has not confirmed log.cleanup.policy");
-    uncleanable_[candidate.key] = {candidate.dir, candidate.dirt.cleanable_bytes, kDamagePauseMin};
-    uncleanable_[candidate.key].retry_at = shard_.clock().now() + kDamagePauseMin;
     return publish_uncleanable();
   }
   troubles().report(Job::compaction, subject_of_cleaning(candidate.name), error.message());

@@ -51,7 +51,9 @@ Task<Result<std::optional<OpenedLog>>> LogManager::restore(Pool& pool, TopicIdPa
   std::vector<Managed*> places;
   for (Managed& managed : dirs_) places.insert(managed.dir.id == directory ? places.begin() : places.end(), &managed);
   for (Managed* const managed : places) {
-    if (!managed->open) continue;
+    // Other disks may have only a part of removed records.
+    const bool is_of_records = !config.original_id.is_zero();
+    if (!managed->open || (is_of_records && managed->dir.id != directory)) continue;
     const std::string path = storage::kept_log_path(managed->dir.path, topic, id.key.partition, id.key.topic_id);
     const auto read = [&] { return storage::read_kept_mark(disk_, path).run_inline(); };
     const auto mark = co_await pool.run(read);
@@ -64,7 +66,7 @@ Task<Result<std::optional<OpenedLog>>> LogManager::restore(Pool& pool, TopicIdPa
     const Offset start = mark->lacking.empty() ? mark->start : std::max(mark->start, mark->lacking.back().end);
     Offset high_watermark = mark->high_watermark;
     const auto open = [&]() -> Result<std::unique_ptr<storage::Log>> {
-      const bool may_end_early = !config.original_id.is_zero() && has_compacted_end(disk_, path, *mark);
+      const bool may_end_early = is_of_records && has_compacted_end(disk_, path, *mark);
       auto done = mark->lacking.empty()
                       ? ok()
                       : storage::remove_kept_segments(disk_, path, mark->lacking.back().end).run_inline();
@@ -95,6 +97,12 @@ Task<Result<std::optional<OpenedLog>>> LogManager::restore(Pool& pool, TopicIdPa
     auto log = co_await pool.run(open);
     if (!log) co_return log.error();
     ++managed->partitions;
+    for (const Managed* const other : places) {
+      if (!is_of_records || other == managed || !other->open) continue;
+      const std::string part = storage::kept_log_path(other->dir.path, topic, id.key.partition, id.key.topic_id);
+      const auto remove = [&] { return storage::remove_kept_log(disk_, part).run_inline(); };
+      static_cast<void>(co_await pool.run(remove));  // Otherwise it expires with the note.
+    }
     co_return std::optional(OpenedLog{std::move(*log), high_watermark});
   }
   co_return std::optional<OpenedLog>();

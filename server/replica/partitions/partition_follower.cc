@@ -221,10 +221,6 @@ Task<Result<void>> PartitionFollower::restart_at(Offset offset, Epoch leader_epo
   const auto self = core_.partition.shared_from_this();
   const auto turn = co_await core_.changes.turn();
   if (!follows_in(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;
-  // The leader has removed these records, and an undelete may need this copy of them.
-  const Offset removed_end = std::min(offset, core_.log->high_watermark());
-  if (!core_.log->config().kept_id.is_zero())
-    static_cast<void>(co_await core_.log->retention().increment_log_start_offset(removed_end));
   co_await complete_kept_log(core_.id, *core_.log, false);
   const auto emptied = co_await core_.log->truncator().truncate_fully_and_start_at(offset);
   if (!emptied) co_return failures_.failed(emptied.error());

@@ -9,6 +9,8 @@
 namespace muir::simulation {
 namespace {
 
+constexpr const char* kNoProcess = "none";
+
 bool has_batch_within(const Node& node, const std::string& partition, Offset begin, Offset end) {
   for (const auto& [disk_name, disk] : node.machine().disks) {
     const InodePtr directory = disk->find(partition);
@@ -72,13 +74,16 @@ void ErasedReplicas::follow_image() {
   for (auto& [replica, progress] : replicas_) {
     const auto* const registration = cluster_.image->topics.find(replica.first.first, replica.first.second);
     if (registration != nullptr) progress.last_epoch = registration->partition_epoch;
-    if (registration == nullptr || !server::contains(registration->replicas, replica.second))
-      progress = {.name = progress.name,
-                  .was_removed = true,
-                  .last_complete = registration == nullptr ? progress.last_complete : now(),  // It may be undeleted.
-                  .process = registration == nullptr ? "none" : "",
-                  .first_epoch = progress.last_epoch + 1,
-                  .last_epoch = progress.last_epoch};
+    if (registration != nullptr && server::contains(registration->replicas, replica.second)) continue;
+    // The old log returns with an undelete, or if its broker has missed the removal.
+    const bool keeps_log =
+        registration == nullptr || progress.process == kNoProcess || !cluster_.image->cluster.is_active(replica.second);
+    progress = {.name = progress.name,
+                .was_removed = true,
+                .last_complete = keeps_log ? progress.last_complete : now(),
+                .process = keeps_log ? kNoProcess : "",
+                .first_epoch = progress.last_epoch + 1,
+                .last_epoch = progress.last_epoch};
   }
 }
 
@@ -100,8 +105,12 @@ bool ErasedReplicas::may_have_missed_deletions(const TopicPartition& partition, 
   const std::string& topic = cluster_.image->topics.find(partition.first)->name.name;
   const server::DynamicConfigs& settings = cluster_.image->configs.of({server::ConfigResourceType::TOPIC, topic});
   const auto retention = settings.find("delete.retention.ms");
-  return cluster_.committed.at(partition).was_compacted && retention != settings.end() &&
-         now() - progress.last_complete >= 1ms * std::stoll(retention->second);
+  if (!cluster_.committed.at(partition).was_compacted || retention == settings.end()) return false;
+  const Duration period = 1ms * std::stoll(retention->second);
+  // A replica knows only when it has last stored its mark: docs/operate/defences.md.
+  const Duration mark_age_max =
+      period / 16 + 1ms * std::stoll(cluster_.layout.common.at("log.retention.check.interval.ms"));
+  return now() - progress.last_complete >= period - mark_age_max;
 }
 
 }  // namespace muir::simulation
