@@ -285,8 +285,9 @@ Task<Result<void>> SegmentKeeper::copy_head(const std::string& path, KeptMark& m
   if (!is_live()) co_return ok();
   // A crash has interrupted a removal, and the records that were not moved are in the log again.
   const bool begins_at_segment = start == log_.segments.first()->base_offset();
-  if (begins_at_segment && start < mark.end) co_return co_await continue_at(path, mark, start);
-  if (start <= mark.start || (begins_at_segment && !log_.config.is_tiered)) co_return ok();
+  if (begins_at_segment && start < mark.end && mark.end <= log_.log_end_offset)
+    co_return co_await continue_at(path, mark, start);
+  if (start <= mark.start || (begins_at_segment && (!log_.config.is_tiered || start < mark.end))) co_return ok();
   auto done = co_await continue_at(path, mark, std::min(start, log_.segments.first()->base_offset()));
   for (std::size_t i = 0; done && i < log_.segments.size() && log_.segments[i]->base_offset() < start; ++i) {
     const auto segment = log_.segments[i];

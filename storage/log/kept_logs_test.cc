@@ -217,6 +217,16 @@ TEST_F(KeptLogs, AfterAKillDuringARemovalTheKeptLogEndsWhereTheLogBegins) {
   EXPECT_EQ(held(first_id), (Ranges{{Offset{0}, Offset{1}}}));
 }
 
+TEST_F(KeptLogs, AnEmptyLogThatReplacesTheReplicaTakesNothingAway) {
+  fill({0, 0, 0, 0});
+  delete_records(3);
+  complete();
+  skip_to(0);
+  complete();
+  skip_to(4);
+  EXPECT_EQ(kept(first_id), "0-3:012");
+}
+
 TEST_F(KeptLogs, ServesTheLastSegmentOfARangeInSteps) {
   config.segment_bytes = 8 << 20;
   fill({0});
