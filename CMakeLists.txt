@@ -179,7 +179,7 @@ muir_library(server/broker/tenants DEPENDS wire/base wire/codec wire/schema wire
              server/kraft/controller server/kraft/channel server/replica/encryption server/replica/partitions
              server/request server/coordinator/transaction server/coordinator/host server/broker/share
              server/broker/services server/broker/tiering server/metadata/links server/broker/client)
-muir_library(server/broker/tiering DEPENDS wire/base wire/record storage/disk server/errors storage/encryption storage/log
+muir_library(server/broker/tiering DEPENDS wire/base wire/record storage/disk storage/encryption storage/log
              storage/objects storage/tiering server/runtime server/config server/metadata server/kraft/channel
              server/replica/partitions server/broker/client storage/stores server/metadata/tiering server/coordinator/group
              server/coordinator/host server/transport server/transport/tokens wire/schema)

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include <fmt/format.h>
+
 #include "storage/disk/atomic_file.h"
 #include "storage/disk/file_system_space.h"
 #include "storage/encryption/encrypted_batch.h"
@@ -174,7 +176,7 @@ Task<Result<void>> cut_kept_log(Disk& disk, std::string directory, KeptMark& mar
     // Opening the log rebuilds the indexes of the last segment.
     const Offset base_offset = offset_of_file(name).value_or(kNoOffset);
     if (base_offset < last || (name.ends_with(kLogSuffix) && (is_replaced || base_offset < from))) continue;
-    const std::string path = directory + "/" + name;
+    const std::string path = fmt::format("{}/{}", directory, name);
     const auto removed = co_await disk.remove(path);
     if (!removed) co_return removed;
   }

@@ -241,6 +241,8 @@ TEST_F(ReadOfADeletedSegment, Succeeds) {
 
 TEST_F(ReadOfADeletedSegment, IsNoFailureOfTheDiskIfTheFileCouldNotBeKeptOpen) {
   begin_search();
+  const Offset second = log->compactor().cleanable().segments.at(1).base_offset;
+  ASSERT_TRUE(log->retention().increment_log_start_offset(second).run_inline());
   disk.fail_operation(disk.operations() + 1, EMFILE);  // Retention reads the status of the file, and then opens it.
   delete_segments();
   EXPECT_EQ(found->error(), Errc::offset_out_of_range);
