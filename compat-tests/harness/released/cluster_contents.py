@@ -43,14 +43,19 @@ def produce(client: RoutingClient, topic: str, partition: int, values: list[byte
     return int(response.responses[0].partition_responses[0].base_offset)
 
 
-def fetch(client: RoutingClient, topic: str, partition: int, is_committed: bool = False) -> Fields:
-    wanted = [{"topic": topic, "partitions": [{"partition": partition, "partition_max_bytes": 1 << 20}]}]
+def fetch(client: RoutingClient, topic: str, partition: int, is_committed: bool = False, offset: int = 0) -> Fields:
+    wanted = [{"topic": topic, "partitions": [{"partition": partition, "fetch_offset": offset, "partition_max_bytes": 1 << 20}]}]
     response = client.must(client.leader(topic, partition), "Fetch", 12, isolation_level=int(is_committed), topics=wanted)
     return response.responses[0].partitions[0]
 
 
 def values_in(client: RoutingClient, topic: str, partition: int) -> dict[int, bytes]:
-    return {offset: value for *_, values in batches_of(fetch(client, topic, partition).records) for offset, value in values}
+    """A fetch ends with its segment, and a record begins a new one when the stored files are older than segment.ms."""
+    found: dict[int, bytes] = {}
+    while more := {offset: value for *_, values in batches_of(fetch(client, topic, partition, offset=max(found, default=-1) + 1).records)
+                   for offset, value in values}:
+        found |= more
+    return found
 
 
 def offsets_of(topic: str, offset: int) -> list[dict[str, Any]]:
