@@ -129,6 +129,8 @@ Result<void> GapSearch::add_gap_after(Segment& segment, Offset next_base_offset)
   }
   if (*end == next_base_offset && !is_marked) return ok();
   if (needs_trace && !has_offset_in(missing_, *end, next_base_offset)) return ok();
+  // A crash may have interrupted the repair that has added this segment, before it had its indexes.
+  if (is_marked) to_rebuild_.insert(segment.base_offset());
   return LogRebuild(log_, params_.recovery_point).add_gap({*end, next_base_offset}).run_inline();
 }
 
