@@ -21,7 +21,7 @@ from local_names import NEVER_BATCHED, TOP_FOLDERS
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
 FIRST_RELEASE = "c225ea9"
-CHECKED_COMMIT = "bcb2cb2f"  # All new files were clean here.  Move it forward when `changed-cpp` gets slow.
+CHECKED_COMMIT = "af7645e6"  # All new files were clean here.  Move it forward when `changed-cpp` gets slow.
 SKIPPED = 77
 TESTS = ("compat-tests/", "_test.py")
 
