@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <thread>
+#include <utility>
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
@@ -63,6 +64,7 @@ void Player::forget(Peer& peer) {
 
 void Player::play(const Step& step) {
   using Verb = Step::Verb;
+  if (step.api.ends_with("GroupHeartbeat")) wait_for_group_coordinator();
   switch (step.verb) {
     case Verb::request:
       return play_request(step);
@@ -79,6 +81,7 @@ void Player::play(const Step& step) {
     case Verb::bytes:
       return play_raw(step);
     case Verb::topic:
+      newest_topic_ = step;
       return play_topic(step);
     case Verb::close:
       return forget(peers_[step.connection]);
@@ -226,6 +229,17 @@ void Player::play_topic(const Step& step) {
                                {"topics", json::array{json::object{{"name", step.topic}, {"partitions", partitions}}}}};
   look.until.emplace();
   if (complaint_.empty()) play_request(look);
+}
+
+// Kafka tells its group coordinator of a topic after the partitions have leaders, and before it begins the next topic.
+void Player::wait_for_group_coordinator() {
+  if (!newest_topic_) return;
+  const Step created = *std::exchange(newest_topic_, std::nullopt);
+  play_topic({.line = created.line,
+              .connection = "applied",
+              .argument = json::object(),
+              .topic = fmt::format("applied-{}-{}", created.topic, created.line),
+              .partitions = 1});
 }
 
 void Player::capture(const Step& step, const Outcome& outcome) {

@@ -42,6 +42,7 @@ class Player {
   void play(const Step& step);
   void play_request(const Step& step);
   void play_topic(const Step& step);
+  void wait_for_group_coordinator();
   std::string text_of(const Step& step);
   void play_raw(const Step& step);
   Peer& peer(const std::string& name);
@@ -61,6 +62,7 @@ class Player {
   Canon canon_;
   Variables variables_;
   std::map<std::string, Peer> peers_;
+  std::optional<Step> newest_topic_;  // Its creation may not have reached the group coordinator.
   std::int32_t correlation_id_ = 0;
   std::string complaint_;
 };
