@@ -59,6 +59,8 @@ std::optional<Offset> GapSearch::missing_after(Offset base_offset) const {
 // Retention raises the start of the first epoch at once, and the checkpoint later.
 Result<bool> GapSearch::keep_lost_start(std::optional<Offset> first_epoch_start) {
   const Offset found_start = log_.segments.first()->base_offset();
+  // A file of epochs that was rebuilt beside a gap lacks the epochs in it.
+  if (markers_.contains(found_start) && !log_.config.is_tiered) first_epoch_start.reset();
   // A log that was tiered has left its first segments to the store, which the mark allows.
   const bool needs_trace = log_.config.is_tiered || (log_.mark.exists() && found_start <= log_.mark.skips_end());
   // Apache Kafka's checkpoint has no line for a log that starts at its first segment.

@@ -327,6 +327,7 @@ Result<RecoveryRules> LogLoader::rules_after_crash(std::size_t index) {
                       .trusts_epochs = !epochs_are_in_doubt_ && !epochs_are_damaged_};
   if (params_.keeps_synced_records) rules.synced_end = kept_end();
   if (params_.has_other_copy) rules.skips_end = log_.mark.skips_end();
+  rules.has_no_old_epochs = params_.finds_gaps && rules.trusts_epochs && log_.mark.exists();
   rules.before_cut = [this, segment = log_.segments[index]](std::uint32_t position, Offset offset) {
     return cut_records_.before_cut(*segment, position, offset);
   };
@@ -541,14 +542,17 @@ Result<void> LogLoader::store_rebuilt_indexes() {
   return written || is_out_of_space(written.error()) ? ok() : written;
 }
 
-// Epochs beyond the end of the log leave the file with the next sync: a follower may get older epochs at their offsets.
+// An epoch that begins at the end of the log leaves the file with the next sync, and one of lost records at once: a
+// follower may get other epochs at their offsets.
 Result<void> LogLoader::make_epochs_consistent(Offset log_start_offset) {
   const bool has_more_than_file = epochs_.entries() != stored_epochs_;  // Recovery has found some.
   const bool file_has_too_many = epochs_.truncate_from_end(log_.log_end_offset);
+  has_removed_epochs_ = !stored_epochs_.empty() && stored_epochs_.back().start_offset != log_.log_end_offset &&
+                        epochs_.epoch_for_offset(stored_epochs_.back().start_offset) != stored_epochs_.back().epoch;
   epochs_.truncate_from_start(log_start_offset);
   if (begins_ && params_.first_epoch) epochs_.assign(*params_.first_epoch, log_.log_end_offset);
   const bool has_less = begins_ && params_.first_epoch && epochs_.entries() != stored_epochs_;
-  const bool must_write_now = has_more_than_file || has_less;
+  const bool must_write_now = has_more_than_file || has_less || has_removed_epochs_;
   log_.epochs.set_loaded(std::move(epochs_), must_write_now || file_has_too_many);
   if (!must_write_now) return ok();
   return (begins_ ? log_.epochs.write() : log_.epochs.write_if_there_is_room()).run_inline();
@@ -577,7 +581,7 @@ Result<void> LogLoader::list_segments() {
 // What was removed must not come back beside what will be appended.
 Result<void> LogLoader::sync_removals() {
   const bool has_removed_snapshots = log_.snapshots.take_removals();
-  return has_removed_segments_ || has_removed_snapshots ? log_.sync_names().run_inline() : ok();
+  return has_removed_segments_ || has_removed_epochs_ || has_removed_snapshots ? log_.sync_names().run_inline() : ok();
 }
 
 }  // namespace muir::storage

@@ -71,6 +71,7 @@ class LogLoader {
   bool epochs_are_in_doubt_ = false;  // The inventory has another checksum of them.
   std::vector<std::shared_ptr<Segment>> rebuilt_;
   bool has_removed_segments_ = false;
+  bool has_removed_epochs_ = false;
   bool is_new_ = false;  // The directory was not there.
   bool begins_ = false;  // There was no segment.
 };

@@ -96,9 +96,16 @@ class NeighbourCheck {
       const auto written = co_await overwrite_leader_epoch(file_, batch.position, header.leader_epoch);
       if (!written) co_return written.error();
     }
+    if (!around.next && around.stored && *around.stored != header.leader_epoch && is_before_last_epoch(header))
+      co_return false;
     end_offset_ = header.last_offset() + 1;
     epoch_ = header.leader_epoch;
     co_return true;
+  }
+
+  // If so, the log has once gone on after this batch.  If their epochs differ, either the batch or the file is damaged.
+  bool is_before_last_epoch(const BatchHeader& header) const {
+    return rules_.may_cut && rules_.has_no_old_epochs && header.last_offset() < epochs_.entries().back().start_offset;
   }
 
   // Returns whether the gap before a batch comes from a damaged base offset, and not from compaction.

@@ -19,6 +19,7 @@ struct RecoveryRules {
   Offset synced_end{0};     // Damage below it is no torn write, so the intact batches after it stay (synced_damage.h).
   bool fills_gaps = false;  // Such damage fails the recovery instead, so that the caller can make a gap of it.
   bool trusts_epochs = true;                // Otherwise the epoch of a batch is corrected only if other batches agree.
+  bool has_no_old_epochs = false;           // Each removal from the end of the file of epochs has been synced.
   const ResumePoint* resumes_at = nullptr;  // The indexes and the producers are those of this point.
   // Is called before the file is cut at a position, with the offset after the batches that stay.  May be empty.
   std::function<Result<void>(std::uint32_t, Offset)> before_cut;
