@@ -57,9 +57,9 @@ void begin_recovery_checkpoint(LogDir& dir) {
 bool has_all_records_of(storage::Log& log, const storage::Log& other) {
   const Offset end = other.log_end_offset();
   if (end <= other.log_start_offset()) return true;
-  return log.gaps().all().empty() && log.log_start_offset() <= other.log_start_offset() &&
-         end <= log.log_end_offset() &&
-         log.leader_epochs().epoch_for_offset(end + -1) == other.leader_epochs().epoch_for_offset(end + -1);
+  const auto epoch = other.leader_epochs().epoch_for_offset(end + -1);
+  return epoch && log.gaps().all().empty() && log.log_start_offset() <= other.log_start_offset() &&
+         end <= log.log_end_offset() && log.leader_epochs().epoch_for_offset(end + -1) == epoch;
 }
 
 // Returns the new path.

@@ -423,6 +423,18 @@ TEST_F(LogManagerTest, OfTwoLogsOfOnePartitionTheLongerStays) {
   EXPECT_EQ(std::ranges::count_if(disk.paths(), is_remains), 3) << "the others expire";
 }
 
+TEST_F(LogManagerTest, ASecondLogWithRecordsThatTheFirstLacksDoesNotExpire) {
+  leave("/a/t-0", 3, Offset{2});
+  leave("/b/t-0", 2);
+  leave_checkpoints("/a", 2);
+  boot();
+
+  EXPECT_EQ(logs->take(id_of(0).key)->log->directory(), "/a/t-0");
+  const auto is_in_stray = [](const std::string& path) { return path.find("-stray/") != std::string::npos; };
+  EXPECT_TRUE(std::ranges::any_of(disk.paths(), is_in_stray));
+  EXPECT_TRUE(std::ranges::none_of(disk.paths(), [](const auto& path) { return path.ends_with("muir-remains"); }));
+}
+
 TEST_F(LogManagerTest, TwoLogsOfWhichTheMetadataKnowsNeitherStopTheStart) {
   leave("/a/t-0", 1);
   leave("/b/t-0", 1);

@@ -64,11 +64,13 @@ Task<void> OffsetCheckpoints::write_high_watermarks() {
   co_await write_if_changed(OffsetFile::high_watermarks);
 }
 
+// After a truncation, a high watermark that is still too high would report lost records at the next start.
 Task<void> OffsetCheckpoints::write_log_offsets() {
   const auto turn = co_await logs_.checkpoint_order().turn();
   co_await collect();
   co_await write_if_changed(OffsetFile::recovery_points);
   co_await write_if_changed(OffsetFile::log_start_offsets);
+  co_await write_if_changed(OffsetFile::high_watermarks);
 }
 
 Task<void> OffsetCheckpoints::write_all() {

@@ -189,6 +189,8 @@ Task<void> ReplicaManager::stop() {
   const auto turn = co_await changes_.turn();  // An image that is being applied has not hosted all partitions yet.
   periodic_.back()->stop();
   withdrawals_.stop();
+  co_await restores_.stop();
+  if (restores_.has_result()) co_await host_missing_logs();  // They have to be closed too.
   topics_without_log_.clear();
   co_await cleaner_->stop();
   co_await broadcast(replicas_.shards(), [this] { return fetchers_[Shard::current()->id().value]->close(); });

@@ -98,6 +98,7 @@ ReplicaManager::ReplicaManager(Shard& shard, HostedReplicas& replicas, LogManage
       moves_(shard_, replicas_, logs_, pool_, moves_host()),
       withdrawals_(shard_, replicas_, logs_, events_.assign_to_dir),
       image_(std::make_shared<const MetadataImage>()),
+      restores_(logs_, pool_, [this] { shard_.tasks().spawn("host a restored log", create_missing_logs()); }),
       checkpoints_(replicas_, logs_),
       cleaner_(std::make_unique<LogCleaner>(shard, replicas, logs, pool, config_)),
       remains_(std::make_unique<RemainsKeeper>(*config_, logs, pool)),
@@ -210,6 +211,10 @@ Task<Result<void>> ReplicaManager::load(MetadataImagePtr image) {
 
 Task<void> ReplicaManager::apply(MetadataImagePtr image, const MetadataChanges& changes) {
   const auto turn = co_await changes_.turn();
+  if (restores_.has_partition_that_leaves(*image, config_->node_id)) {
+    co_await restores_.wait_for_all();
+    co_await host_missing_logs();
+  }
   const MetadataImagePtr before = std::exchange(image_, image);
   liveness_.set(image);
   remains_->follow(image, false);
@@ -298,14 +303,17 @@ void ReplicaManager::plan_topic(const MetadataImage& before, const MetadataImage
   }
 }
 
-Task<void> ReplicaManager::open_log(ReplicaChange& change) {
+Task<void> ReplicaManager::open_log(ReplicaChange& change, Instant deadline) {
   change.log = logs_.take(change.id.key);
-  if (!change.log && change.note) {
-    const auto& copies = change.note->is_of_records() ? change.registration.isr : change.registration.replicas;
-    auto restored = co_await logs_.restore(pool_, change.id, change.note->topic, change.directory, change.config,
-                                           copies.size() > 1);
-    if (restored) change.log = std::move(*restored);
-    if (!restored) change.open_error = restored.error();
+  if (!change.log && (change.note || restores_.has(change.id.key))) {
+    auto restored = co_await restores_.take(change, deadline);
+    if (!restored) {
+      change.kind = ReplicaChange::Kind::remote;  // Clients try again.
+      topics_without_log_.insert(change.id.key.topic_id);
+      co_return;
+    }
+    if (*restored) change.log = std::move(**restored);
+    if (!*restored) change.open_error = restored->error();
     has_restored_logs_ = true;
   }
   if (!change.log && !change.open_error) {
@@ -340,11 +348,11 @@ Task<void> ReplicaManager::prepare_directories(const std::vector<ReplicaChange*>
   co_await logs_.prepare(pool_, std::move(replicas));
 }
 
-Task<void> ReplicaManager::open_those(std::vector<ReplicaChange*>& left) {
+Task<void> ReplicaManager::open_those(std::vector<ReplicaChange*>& left, Instant deadline) {
   while (!left.empty()) {
     ReplicaChange& change = *left.back();
     left.pop_back();
-    co_await open_log(change);
+    co_await open_log(change, deadline);
   }
 }
 
@@ -355,9 +363,10 @@ Task<void> ReplicaManager::open_logs(Changes& plan) {
     for (ReplicaChange& change : changes)
       if (change.kind == ReplicaChange::Kind::host && !hosted_.contains(change.id.key)) left.push_back(&change);
   co_await prepare_directories(left);
+  const Instant deadline = shard_.clock().now() + LogRestores::kPatience;
   TaskGroup opening;
   for (std::size_t i = std::min(left.size(), kLogsOpenedAtOnce); i > 0; --i)
-    opening.spawn("open logs", open_those(left));
+    opening.spawn("open logs", open_those(left, deadline));
   co_await opening.close();
 }
 
@@ -402,8 +411,12 @@ void ReplicaManager::report_lost_directories(const Changes& plan) {
 }
 
 Task<void> ReplicaManager::create_missing_logs() {
-  if (topics_without_log_.empty()) co_return;
   const auto turn = co_await changes_.turn();
+  co_await host_missing_logs();
+}
+
+Task<void> ReplicaManager::host_missing_logs() {
+  if (topics_without_log_.empty()) co_return;
   Changes plan(replicas_.shards().size());
   for (const Uuid& id : std::exchange(topics_without_log_, {}))
     if (const TopicImage* topic = image_->topics.find(id)) plan_topic(MetadataImage(), *image_, *topic, plan);
@@ -413,7 +426,9 @@ Task<void> ReplicaManager::create_missing_logs() {
   co_await carry_out(plan);
   report_lost_directories(plan);
   const MetadataChanges all{.is_snapshot = true};
-  if (has_restored_logs_) co_await end_interrupted_transactions(replicas_, *image_, all, config_->node_id);
+  if (!std::exchange(has_restored_logs_, false)) co_return;
+  co_await end_interrupted_transactions(replicas_, *image_, all, config_->node_id);
+  co_await checkpoints_.write_log_offsets();
 }
 
 PartitionHost ReplicaManager::host_on(std::size_t shard) {

@@ -18,6 +18,7 @@
 #include "server/replica/partitions/leader_fetcher.h"
 #include "server/replica/partitions/log_dir_moves.h"
 #include "server/replica/partitions/log_manager.h"
+#include "server/replica/partitions/log_restores.h"
 #include "server/replica/partitions/offset_checkpoints.h"
 #include "server/replica/partitions/periodic.h"
 #include "server/replica/partitions/replica_change.h"
@@ -72,7 +73,8 @@ class ReplicaManager final : public MetadataSubscriber {
   // with.  Fails as LogManager::load().
   Task<Result<void>> load(MetadataImagePtr image);
 
-  // All partitions match the image when the task ends.  One call at a time, in the order of the images.
+  // All partitions match the image when the task ends, except those that LogRestores still opens.  One call at a time,
+  // in the order of the images.
   Task<void> apply(MetadataImagePtr image, const MetadataChanges& changes) override;
 
   // New broker settings: the defaults of all topics may have changed.
@@ -120,15 +122,16 @@ class ReplicaManager final : public MetadataSubscriber {
   void plan_removals(const MetadataImage& before, const MetadataImage& after, const MetadataChanges& changes,
                      Changes& plan);
   void plan_topic(const MetadataImage& before, const MetadataImage& after, const TopicImage& topic, Changes& plan);
-  Task<void> open_log(ReplicaChange& change);
+  Task<void> open_log(ReplicaChange& change, Instant deadline);
   std::optional<Epoch> first_epoch_of(const ReplicaChange& change) const;
   Task<void> prepare_directories(const std::vector<ReplicaChange*>& changes);
-  Task<void> open_those(std::vector<ReplicaChange*>& left);
+  Task<void> open_those(std::vector<ReplicaChange*>& left, Instant deadline);
   Task<void> open_logs(Changes& plan);
   Task<void> carry_out(Changes& plan);
   Task<void> resume_moves(Changes& plan);
   void report_lost_directories(const Changes& plan);
   Task<void> create_missing_logs();
+  Task<void> host_missing_logs();  // The caller has the turn of `changes_`.
   Task<void> carry_out_on(std::size_t shard, std::vector<ReplicaChange>& changes);
   Task<void> reconfigure(const MetadataImage& image, const MetadataChanges* changes);
 
@@ -150,8 +153,9 @@ class ReplicaManager final : public MetadataSubscriber {
   MetadataImagePtr image_;          // As applied last; never null.
   std::vector<std::string> dirty_;  // The directories with a log that could not be closed.
   std::unordered_set<PartitionKey> hosted_;
-  std::unordered_set<Uuid> topics_without_log_;  // The log of one of their partitions could not be created.
+  std::unordered_set<Uuid> topics_without_log_;  // The log of one of their partitions could not be created yet.
   bool has_restored_logs_ = false;
+  LogRestores restores_;
   OffsetCheckpoints checkpoints_;
   std::unique_ptr<LogCleaner> cleaner_;
   std::unique_ptr<RemainsKeeper> remains_;

@@ -117,7 +117,8 @@ Task<void> end_interrupted_transactions(HostedReplicas& replicas, const Metadata
       if (partition->leader != self) continue;
       const PartitionKey key{id, index};
       const auto ended = co_await replicas.on_partition(key, end);
-      if (!ended)
+      // This is called again when the log is open, and by the next leader.
+      if (!ended && ended.error() != ReplicaErrc::not_leader_or_follower)
         log_warn("Failed to end the transactions of an undeleted partition", field("topic", topic->name.name),
                  field("partition", key.partition.value), field("error", ended.error().message()));
     }
