@@ -273,6 +273,9 @@ muir_handlers(server/handlers DEPENDS server/broker/registry
               server/request/authorizers server/metadata/links
               server/handlers/steps TEST_DEPENDS auth/acl server/transport server/tenancy/audit server/tenancy/quota)
 muir_library(server/handlers/telemetry DEPENDS wire/schema server/metadata server/request server/broker/telemetry)
+muir_library(server/handlers/old_versions DEPENDS wire/codec wire/schema wire/record storage/log server/config
+             server/metadata server/errors server/tenancy/tenant server/tenancy/quota server/replica/partitions
+             server/request server/broker/services server/handlers/steps)
 muir_library(server/handlers/tenant DEPENDS wire/base wire/codec wire/schema server/runtime server/metadata
              server/errors server/tenancy/tenant server/request server/handlers/steps LINK server_handlers)
 
@@ -292,7 +295,7 @@ muir_library(server/process DEPENDS server/broker/registry server/admin/registry
              server/broker/cluster server/broker/share server/broker/services server/transport/tokens
              server/broker/telemetry server/broker/tenants server/proxy server/admin/http
              server/admin/strimzi server/admin/console server/admin/metrics server/handlers server/handlers/telemetry
-             server/handlers/tenant server/process/plugins server/admin/traffic server/config/tiering
+             server/handlers/old_versions server/handlers/tenant server/process/plugins server/admin/traffic server/config/tiering
              server/broker/tiering server/proxy/links server/proxy/tenants server/broker/links server/metadata/tiering
              SOURCES ${version_source})
 muir_library(server/process/migration DEPENDS storage/disk storage/log storage/raft server/runtime server/config

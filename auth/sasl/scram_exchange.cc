@@ -13,8 +13,12 @@ constexpr std::size_t kNonceBytes = 24;
 
 }  // namespace
 
-ScramExchange::ScramExchange(ScramMechanism mechanism, ScramLookup lookup, std::string server_nonce)
-    : mechanism_(mechanism), lookup_(std::move(lookup)), server_nonce_(std::move(server_nonce)) {}
+ScramExchange::ScramExchange(ScramMechanism mechanism, ScramLookup lookup, std::string server_nonce,
+                             bool accepts_repeated_nonce)
+    : mechanism_(mechanism),
+      lookup_(std::move(lookup)),
+      server_nonce_(std::move(server_nonce)),
+      accepts_repeated_nonce_(accepts_repeated_nonce) {}
 
 std::string ScramExchange::fresh_nonce() { return wire::to_base64(random_bytes(kNonceBytes)); }
 
@@ -76,9 +80,12 @@ bool ScramExchange::proves(const ScramClientFinal& final, std::string_view auth_
 SaslStep ScramExchange::client_final(std::string_view message) {
   const auto final = parse_scram_client_final(message);
   if (!final) return SaslStep::failure("the client-final message is malformed");
-  // Else a proof that somebody overheard could be used again (CVE-2024-56128).
-  if (final->nonce != first_.nonce + server_nonce_)
-    return SaslStep::failure("the nonce is not the one that was sent; librdkafka before 2.6.1 has this error");
+  // Else a proof that somebody overheard could be used again (CVE-2024-56128).  Both forms have the fresh part.
+  has_repeated_nonce_ = final->nonce == first_.nonce + first_.nonce + server_nonce_;
+  if (has_repeated_nonce_ && !accepts_repeated_nonce_)
+    return SaslStep::failure("the nonce is repeated, as by librdkafka before 2.6.1: set muir.old.clients.enable=true");
+  if (!has_repeated_nonce_ && final->nonce != first_.nonce + server_nonce_)
+    return SaslStep::failure("the nonce is not the one that was sent");
   if (as_text(final->channel_binding) != first_.gs2_header)
     return SaslStep::failure("the channel binding differs from that of the first message");
   const std::string auth_message = fmt::format("{},{},{}", first_.bare, server_first_, final->without_proof);

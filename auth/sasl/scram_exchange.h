@@ -37,9 +37,13 @@ struct ScramLookup {
 // it knows the client (RFC 5802, KIP-84).  A user who is unknown is led to the proof like any other, and fails there.
 class ScramExchange final : public SaslExchange {
  public:
-  ScramExchange(ScramMechanism mechanism, ScramLookup lookup, std::string server_nonce);
+  // librdkafka before 2.6.1 repeats its own nonce before the combined one in its last message.
+  ScramExchange(ScramMechanism mechanism, ScramLookup lookup, std::string server_nonce,
+                bool accepts_repeated_nonce = false);
 
   SaslStep evaluate(ByteView message) override;
+
+  bool has_repeated_nonce() const { return has_repeated_nonce_; }
 
   // Fresh and unguessable, for the constructor.
   static std::string fresh_nonce();
@@ -55,6 +59,8 @@ class ScramExchange final : public SaslExchange {
   const ScramMechanism mechanism_;
   const ScramLookup lookup_;
   const std::string server_nonce_;
+  const bool accepts_repeated_nonce_;
+  bool has_repeated_nonce_ = false;
   Expects expects_ = Expects::client_first;
   ScramClientFirst first_;
   std::string server_first_;

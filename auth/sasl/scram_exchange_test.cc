@@ -23,7 +23,7 @@ ScramCredential credential(ScramMechanism mechanism) {
   return scram_credential(mechanism, std::string_view("pencil"), *wire::from_base64("W22ZaJ0SNY7soEsUEjb6gQ=="), 4096);
 }
 
-ScramExchange exchange(ScramMechanism mechanism = ScramMechanism::sha_256) {
+ScramExchange exchange(ScramMechanism mechanism = ScramMechanism::sha_256, bool accepts_repeated_nonce = false) {
   ScramLookup lookup;
   lookup.user = [mechanism](std::string_view user) { return ScramFound{credential(mechanism), user == "user"}; };
   lookup.token = [mechanism](std::string_view id) -> std::optional<TokenCredential> {
@@ -33,14 +33,15 @@ ScramExchange exchange(ScramMechanism mechanism = ScramMechanism::sha_256) {
   lookup.made_up = [mechanism](std::string_view user) {
     return made_up_credential(mechanism, OwnedBytes(32, std::byte{7}), user, {4096, 16});
   };
-  return ScramExchange(mechanism, std::move(lookup), std::string(kServerNonce));
+  return ScramExchange(mechanism, std::move(lookup), std::string(kServerNonce), accepts_repeated_nonce);
 }
 
 // What a client that knows `password` answers to `server_first`.
 std::string client_final(ScramMechanism mechanism, std::string_view password, std::string_view client_first_bare,
-                         std::string_view server_first, std::string_view binding = "biws") {
+                         std::string_view server_first, std::string_view binding = "biws",
+                         std::string_view nonce = {}) {
   const Digest digest = digest_of(mechanism);
-  const auto nonce = server_first.substr(2, server_first.find(",s=") - 2);
+  if (nonce.empty()) nonce = server_first.substr(2, server_first.find(",s=") - 2);
   const auto salt_at = server_first.find(",s=") + 3;
   const auto salt = wire::from_base64(server_first.substr(salt_at, server_first.find(",i=") - salt_at));
   const std::string without_proof = std::string("c=").append(binding).append(",r=").append(nonce);
@@ -109,6 +110,24 @@ TEST(ScramExchange, ReplayedFinalMessageFails) {
   ASSERT_EQ(scram.evaluate(as_bytes(kClientFirst)).verdict, Verdict::challenge);
 
   EXPECT_EQ(scram.evaluate(as_bytes(kClientFinal)).verdict, Verdict::failure);
+}
+
+TEST(ScramExchange, AcceptsExactlyTwoFormsOfTheNonce) {
+  const auto logs_in = [](const std::string& nonce, bool accepts_repeated, std::string_view password = "pencil") {
+    ScramExchange scram = exchange(ScramMechanism::sha_256, accepts_repeated);
+    const SaslStep first = scram.evaluate(as_bytes("n,,n=user,r=abc"));
+    const auto last = client_final(ScramMechanism::sha_256, password, "n=user,r=abc", first.answer, "biws", nonce);
+    return scram.evaluate(as_bytes(last)).verdict == Verdict::success;
+  };
+  const std::string own = "abc", fresh(kServerNonce), combined = own + fresh;
+
+  EXPECT_TRUE(logs_in(combined, true));
+  EXPECT_TRUE(logs_in(own + combined, true));
+  EXPECT_FALSE(logs_in(own + combined, false));
+  EXPECT_FALSE(logs_in(own + combined, true, "wrong"));
+  for (const std::string& other : {own, fresh, own + own, "xyz" + combined, "c" + combined, own + own + combined,
+                                   combined + own, combined + combined, fresh + own, own + combined + "x"})
+    EXPECT_FALSE(logs_in(other, true)) << other;
 }
 
 TEST(ScramExchange, IsOverAfterSuccessAndAfterFailure) {

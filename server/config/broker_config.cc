@@ -17,6 +17,7 @@
 #include "server/config/key_values.h"
 #include "server/config/listener_config.h"
 #include "server/config/metric_reporters.h"
+#include "server/config/old_settings.h"
 #include "server/config/protection.h"
 #include "server/config/proxy_protocol_config.h"
 #include "server/config/sasl_listener.h"
@@ -142,6 +143,7 @@ ConfigResult<BrokerConfig> BrokerConfig::load(ConfigMap given) {
   if (const auto expanded = expand_tiered_url(given); !expanded) return expanded.error();
   BrokerConfig config;
   adopt_released_batch_limit(given, config.warnings_);
+  adapt_old_settings(given, config.warnings_);
   const auto names = check_own_names(given);
   if (!names) return names.error();
   const auto protection = check_protection(given);

@@ -39,7 +39,7 @@ ConfigResult<ClientLogin> read_kerberos_login(const ClientKeys& from, const std:
   ClientLogin login;
   login.mechanism = "GSSAPI";
   login.user = option("principal");
-  if (option("useKeyTab") == "true") login.keytab = option("keyTab");
+  if (to_lower(option("useKeyTab")) == "true") login.keytab = option("keyTab");
   if (!login.keytab.empty() && login.user.empty())
     return invalid_config("sasl.jaas.config has a keyTab without a principal");
   login.service_name = from.text("sasl.kerberos.service.name", option("serviceName"));

@@ -15,6 +15,9 @@ inline constexpr std::string_view kConnectionsOfBroker = "broker", kConnectionsO
 // This tagged field of a result has the number of matching connections, as an int32.
 inline constexpr std::uint32_t kConnectionCountTag = 10'067;
 
+// With this filter, DescribeConfigs lists the recent clients that Kafka 4 would reject instead.
+inline constexpr std::string_view kOldClientsFilter = "old=true";
+
 inline constexpr std::int32_t kListedConnectionsDefault = 1000, kListedConnectionsMax = 10'000;
 
 }  // namespace muir::server

@@ -8,6 +8,7 @@
 #include "server/config/config_text.h"
 #include "server/config/key_table.h"
 #include "server/config/metric_reporters.h"
+#include "server/config/old_settings.h"
 #include "server/config/protection.h"
 #include "server/config/reconfiguration.h"
 
@@ -143,6 +144,7 @@ ConfigMap keep_what_is_allowed(ConfigMap stored, bool for_this_broker, std::vect
         fmt::format("The dynamic configuration {}={} has no effect: {}", name, hidden ? "[hidden]" : value, why));
     return true;
   };
+  for (auto& [name, value] : stored) value = raised_value(name, value).value_or(value);
   std::erase_if(stored, [&](const auto& entry) {
     const auto& [name, value] = entry;
     const auto typed = check_type(name, value);

@@ -152,6 +152,9 @@ constexpr ConfigKey kMuirKeys[] = {
     {"muir.metrics.listener", STRING, kNull, any_value(), LOW, read_only, honoured,
      "A port that serves only `/metrics`, without TLS and authentication, as the JMX exporter does: "
      "`http://[HOST]:PORT`. Without a host it is on all interfaces. The metrics name all topics and groups."},
+    {"muir.old.clients.enable", BOOLEAN, "true", any_value(), MEDIUM, read_only, honoured,
+     "Whether the request versions, the SCRAM logins and the settings are accepted that Kafka 3.9 accepts and Kafka 4 "
+     "rejects. Give all nodes the same value."},
     {"muir.properties.encoding", STRING, "ISO-8859-1", one_of_ignoring_case("ISO-8859-1,UTF-8"), MEDIUM, read_only,
      honoured, "How letters in this file that are not ASCII are read. Kafka reads ISO-8859-1."},
     {"muir.proxy.protocol.listeners", LIST, "", any_value(), MEDIUM, read_only, honoured,

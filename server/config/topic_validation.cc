@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
 #include "server/config/key_table.h"
 #include "server/config/key_values.h"
+#include "server/config/old_settings.h"
 #include "server/config/schema_keys.h"
 #include "server/config/tiered_retention.h"
 #include "server/config/topic_config.h"
@@ -60,8 +60,7 @@ ConfigResult<> check_tiered_topic(const KeyValues& values, const BrokerConfig& b
 }
 
 ConfigResult<> check_end_of_tiering(const ConfigMap& existing, const KeyValues& values) {
-  const auto stored = existing.find("remote.storage.enable");
-  const bool was_on = stored != existing.end() && to_lower(trim(stored->second)) == "true";
+  const bool was_on = own_topic_value("remote.storage.enable", existing) == "true";
   if (!was_on || values.boolean("remote.log.delete.on.disable")) return {};
   return invalid_config(
       "It is invalid to disable remote storage without deleting remote data. If you want to keep the remote data and "
@@ -81,7 +80,10 @@ ConfigResult<> validate_topic_configs(const ConfigMap& existing, const ConfigMap
   });
   const auto names = check_names(changed, broker);
   if (!names) return names;
-  const auto values = KeyValues::parse(topic_keys(), topic_layers(wanted, broker));
+  ConfigMap usable = wanted;
+  for (auto& [name, value] : usable)
+    if (!changed.contains(name)) value = raised_value(name, value).value_or(value);
+  const auto values = KeyValues::parse(topic_keys(), topic_layers(usable, broker));
   if (!values) return values.error();
   const auto lags = check_compaction_lags(*values);
   if (!lags) return lags;

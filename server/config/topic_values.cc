@@ -6,6 +6,7 @@
 
 #include "server/config/config_text.h"
 #include "server/config/key_table.h"
+#include "server/config/old_settings.h"
 
 namespace muir::server {
 namespace {
@@ -64,12 +65,18 @@ ConfigMap topic_values_of_broker(const ConfigMap& described) {
   return values;
 }
 
+std::optional<std::string> own_topic_value(std::string_view key, const ConfigMap& topic) {
+  const auto own = topic.find(key);
+  const ConfigKey* const row = own == topic.end() ? nullptr : find_topic_key(key);
+  if (row == nullptr) return std::nullopt;
+  const auto value = parse_value(*row, own->second);
+  return value ? to_text(*value) : raised_value(key, own->second);
+}
+
 ConfigMap keep_valid_topic_configs(const ConfigMap& topic) {
   ConfigMap valid;
-  for (const auto& [name, text] : topic) {
-    const ConfigKey* key = find_topic_key(name);
-    if (key != nullptr && parse_value(*key, text)) valid.emplace(name, text);
-  }
+  for (const auto& [name, text] : topic)
+    if (own_topic_value(name, topic)) valid.emplace(name, raised_value(name, text).value_or(text));
   return valid;
 }
 

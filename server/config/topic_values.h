@@ -14,6 +14,10 @@ std::optional<std::string> inherited_topic_value(std::string_view topic_key, con
 // Returns the values that topics inherit from a broker that has described these keys.
 ConfigMap topic_values_of_broker(const ConfigMap& described);
 
+// Returns the value that a topic itself has for `key`, as Kafka prints it, or nothing if it has no valid one.  What is
+// stored has the client's spelling, so code reads it only through this function or through TopicConfig.
+std::optional<std::string> own_topic_value(std::string_view key, const ConfigMap& topic);
+
 // What of a topic's stored settings is known and parses.
 ConfigMap keep_valid_topic_configs(const ConfigMap& topic);
 

@@ -1,5 +1,6 @@
 #include "server/handlers/steps/broker_settings.h"
 #include "server/handlers/steps/forward_settings.h"
+#include "server/handlers/steps/old_setting_changes.h"
 #include "server/kraft/controller/alter_configs_screening.h"
 #include "server/request/serve.h"
 #include "wire/schema/alter_configs_request.h"
@@ -17,6 +18,9 @@ using Response = wire::AlterConfigsResponse;
 // Versions 0-2; deprecated in favour of IncrementalAlterConfigs (KIP-339).  A broker checks the request before it
 // forwards it to the controller.  On the controller's listener only the controller checks it.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
+  const auto current =
+      with_current_settings(ctx, request, &Request::resources, &Request::AlterConfigsResource::resource_name);
+  if (current) co_return co_await handle(ctx, *current);
   if (ctx.session().is_controller_listener) {
     auto decided = co_await forward(ctx, request);
     if (!decided) co_return refuse_all_resources(request, decided.error());

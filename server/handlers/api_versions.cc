@@ -43,11 +43,11 @@ bool is_misdirected(RequestContext& ctx, const wire::ApiVersionsRequest& request
   return *request.cluster_id != cluster_id || request.node_id != ctx.services().config.node_id.value;
 }
 
-// Produce 0 to 2 are advertised but not served, as in Kafka: otherwise older versions of librdkafka disable features.
-Response::ApiVersion describe(const Api& api) {
+// Produce 0 to 2 are always advertised, as in Kafka 4: otherwise older versions of librdkafka disable features.
+Response::ApiVersion describe(const Api& api, const Session& session) {
   Response::ApiVersion version;
   version.api_key = static_cast<std::int16_t>(api.key);
-  version.min_version = api.key == wire::ApiKey::PRODUCE ? std::int16_t{0} : api.version_min;
+  version.min_version = api.key == wire::ApiKey::PRODUCE ? std::int16_t{0} : api.oldest_version_on(session);
   version.max_version = api.version_max;
   return version;
 }
@@ -89,7 +89,7 @@ void describe_apis(RequestContext& ctx, Response& response) {
       forwards ? ctx.services().get<NodeServices>().controller.remote().versions() : std::nullopt;
   for (const Api& api : apis_of(ctx.services(), ctx.session()).all()) {
     if (!api.is_served_on(session)) continue;
-    auto described = describe(api);
+    auto described = describe(api, session);
     if (of_controller && is_forwarded(api.key))
       described.max_version = std::min(described.max_version, of_controller->of(api.key));
     if (described.min_version <= described.max_version) response.api_keys.push_back(described);
@@ -136,7 +136,7 @@ Task<Response> handle(RequestContext& ctx, const wire::ApiVersionsRequest& reque
   if (ctx.is_version_unsupported) {
     response.error_code = wire::ErrorCode::UNSUPPORTED_VERSION;
     response.api_keys.push_back(
-        describe(*ctx.services().apis.find(static_cast<std::int16_t>(wire::ApiKey::API_VERSIONS))));
+        describe(*ctx.services().apis.find(static_cast<std::int16_t>(wire::ApiKey::API_VERSIONS)), ctx.session()));
     co_return response;
   }
   if (!is_valid(ctx.api_version, request)) {

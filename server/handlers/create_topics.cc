@@ -1,5 +1,6 @@
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/forward.h"
+#include "server/handlers/steps/old_setting_changes.h"
 #include "server/request/response_memory.h"
 #include "server/request/serve.h"
 #include "wire/schema/create_topics_request.h"
@@ -31,6 +32,9 @@ wire::CreateTopicsResponse refuse(const wire::CreateTopicsRequest& request, wire
 
 // CreateTopics (API key 19): creates topics with their settings.  Versions 2-7.  Forwarded to the controller.
 Task<wire::CreateTopicsResponse> handle(RequestContext& ctx, const wire::CreateTopicsRequest& request) {
+  const auto current = with_current_settings(ctx, request, &wire::CreateTopicsRequest::topics,
+                                             &wire::CreateTopicsRequest::CreatableTopic::name);
+  if (current) co_return co_await handle(ctx, *current);
   ResponseMemory& memory = ResponseMemory::make(ctx);
   memory.add(request.topics.size() * kTopicBytes);
   if (!memory.has_room()) co_return refuse(request, wire::ErrorCode::INVALID_REQUEST);

@@ -2,6 +2,7 @@
 #include "server/handlers/steps/forward_settings.h"
 #include "server/handlers/steps/link_requests.h"
 #include "server/handlers/steps/logger_levels.h"
+#include "server/handlers/steps/old_setting_changes.h"
 #include "server/handlers/steps/tenant_administration.h"
 #include "server/kraft/controller/alter_configs_screening.h"
 #include "server/request/serve.h"
@@ -49,6 +50,9 @@ Screened<Request> screen_loggers(const Request& request, const LoggerChange& cha
 Task<Response> handle(RequestContext& ctx, const Request& request) {
   if (is_about_a_tenant(ctx, request)) co_return co_await alter_tenant(ctx, request);
   if (is_about_a_link(ctx, request)) co_return co_await serve_link_request(ctx, request);
+  const auto current =
+      with_current_settings(ctx, request, &Request::resources, &Request::AlterConfigsResource::resource_name);
+  if (current) co_return co_await handle(ctx, *current);
   const LoggerChange change = change_loggers(ctx, request.validate_only);
   std::optional<BrokerConfig> wanted;
   Screened<Request> screened;

@@ -1,5 +1,6 @@
 #include "server/request/login/sasl_authentication.h"
 #include "server/request/login/sasl_session.h"
+#include "server/request/old_clients.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "server/runtime/metrics/shard_metrics.h"
@@ -27,6 +28,7 @@ Task<wire::SaslAuthenticateResponse> handle(RequestContext& ctx, const wire::Sas
     response.error_message = ctx.keep(std::move(outcome.message));
     co_return response;
   }
+  if (outcome.has_repeated_nonce) note_old_client(ctx, kRepeatedNonce, 0);
   if (ctx.api_version == 0 && !session.sasl->expects_token())
     count_event(session.listener_name, ChannelEvent::logins_without_renewal);
   response.auth_bytes = as_bytes(ctx.keep(std::move(outcome.bytes)));

@@ -1,6 +1,7 @@
 #include "server/metadata/metadata_image.h"
 
 #include "server/config/config_text.h"
+#include "server/config/topic_values.h"
 #include "server/metadata/errc.h"
 #include "server/metadata/record_codec.h"
 #include "wire/codec/valid_text.h"
@@ -140,9 +141,7 @@ std::vector<const TopicImage*> topics_with_prefix(const MetadataImage& image, st
 
 bool has_topic_setting(const MetadataImage& image, const std::string& topic, std::string_view key,
                        std::string_view value) {
-  const DynamicConfigs& configs = image.configs.of({ConfigResourceType::TOPIC, topic});
-  const auto found = configs.find(key);
-  return found != configs.end() && to_lower(trim(found->second)) == value;
+  return own_topic_value(key, image.configs.of({ConfigResourceType::TOPIC, topic})) == value;
 }
 
 }  // namespace muir::server

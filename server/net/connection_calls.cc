@@ -13,6 +13,7 @@
 #include "server/request/encode_response.h"
 #include "server/request/large_request.h"
 #include "server/request/login/sasl_session.h"
+#include "server/request/old_clients.h"
 #include "server/request/services.h"
 #include "server/request/throttle.h"
 #include "server/tenancy/quota/client_quota_manager.h"
@@ -43,10 +44,12 @@ struct ConnectionCall {
   ApiError set(std::string_view key, std::string_view value);
   bool selects(const Session& session) const;
   Task<void> visit(ShardConnections& home);
+  void list_old_clients(Instant now);
 
   const Tenant* own_tenant = nullptr;  // That of the caller.
   std::uint64_t own_id = 0;
   bool closes = false;
+  bool lists_old_clients = false;
   std::optional<std::string> tenant{};
   std::optional<std::string> user{};
   std::int32_t limit = kListedConnectionsDefault;
@@ -91,6 +94,8 @@ ApiError ConnectionCall::set(std::string_view key, std::string_view value) {
   } else if (key == "tenant" && !value.empty()) {
     if (own_tenant != nullptr) return {ErrorCode::INVALID_REQUEST, "Only the operator can choose a tenant."};
     tenant = value;
+  } else if (key == "old" && value == "true" && !closes) {
+    lists_old_clients = true;
   } else if (key == "limit") {
     limit = parse_java_integer<std::int32_t>(value).value_or(0);
     if (limit < 1 || limit > kListedConnectionsMax)
@@ -127,6 +132,24 @@ Task<void> ConnectionCall::visit(ShardConnections& home) {
   co_return;
 }
 
+void ConnectionCall::list_old_clients(Instant now) {
+  const std::string* const only = own_tenant != nullptr ? &own_tenant->cluster_id() : nullptr;
+  for (const OldClients::Group& group : OldClients::of_process().uses(only, now)) {
+    if (tenant && group.tenant != *tenant) continue;
+    for (const auto& [use, last] : group.last_uses) {
+      if ((user && use.user != *user) || count++ >= limit) continue;
+      listed.push_back(
+          {{{"tenant", only == nullptr ? group.tenant : ""},
+            {"user", wire::replace_invalid_utf8(use.user)},
+            {"host", use.host},
+            {"client_id", wire::replace_invalid_utf8(use.client_id)},
+            {"api", std::string(use.api)},
+            {"version", std::to_string(use.version)},
+            {"idle_seconds", std::to_string(std::max<std::int64_t>((now - last) / std::chrono::seconds(1), 0))}}});
+    }
+  }
+}
+
 // A connection that moves between two shards can miss the first round of closing.
 Task<ApiError> run_connection_call(RequestContext& ctx, ConnectionCall& one, const AllConnections& connections) {
   Services& services = ctx.services();
@@ -134,7 +157,11 @@ Task<ApiError> run_connection_call(RequestContext& ctx, ConnectionCall& one, con
   const Instant now = services.clock.now();
   if (budget && !one.closes && !budget->changes.reserve(1, now, now))
     co_return ApiError::with_default_message(ErrorCode::THROTTLING_QUOTA_EXCEEDED);
-  for (int round = one.closes ? 2 : 1; round > 0; --round) {
+  if (one.lists_old_clients) {
+    const std::function<void()> list = [&one, now] { one.list_old_clients(now); };
+    co_await run_for_client(ctx, list);
+  }
+  for (int round = one.closes ? 2 : 1; round > 0 && !one.lists_old_clients; --round) {
     for (std::size_t shard = 0; shard < services.shards.size(); ++shard) {
       ShardConnections& home = *connections[shard];
       const auto visit = [&one, &home] { return one.visit(home); };

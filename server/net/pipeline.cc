@@ -1,5 +1,6 @@
 #include "server/net/pipeline.h"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 
@@ -10,6 +11,7 @@
 #include "server/request/http_session.h"
 #include "server/request/login/sasl_authentication.h"
 #include "server/request/login/sasl_session.h"
+#include "server/request/old_clients.h"
 #include "server/request/proxy_session.h"
 #include "server/request/request_audit.h"
 #include "server/request/request_measures.h"
@@ -57,10 +59,20 @@ struct Request final : RequestCharge, Pooled {
   RequestMeasures measures;
 };
 
-Error refuse(const Session& session, std::string_view why, std::optional<Target> target) {
+// It is at the same place in all versions of the header that have it.
+std::string_view client_id_in(ByteView frame) {
+  constexpr std::size_t kClientIdAt = 10;
+  if (frame.size() < kClientIdAt) return {};
+  const auto size = std::max<std::int16_t>(load_big_endian<std::int16_t>(frame.data() + kClientIdAt - 2), 0);
+  return as_text(frame).substr(kClientIdAt, std::min(static_cast<std::size_t>(size), OldClients::kTextBytesMax));
+}
+
+Error refuse(const Session& session, std::string_view why, std::optional<Target> target,
+             std::string_view client_id = {}) {
   log_warn("Closing connection: request cannot be served", field("why", why),
            field("api_key", target ? target->api_key : -1), field("api_version", target ? target->api_version : -1),
-           field("client", session.client()), field("listener", session.listener_name), tenant_field(session));
+           field("client", session.client()), field("listener", session.listener_name), tenant_field(session),
+           field(client_id.empty() ? "" : "client_id", client_id), field("principal", session.principal.to_string()));
   return NetErrc::request_malformed;
 }
 
@@ -78,10 +90,10 @@ Error refuse_client(const Session& session, std::string_view why) {
 // Returns whether a request has failed for a reason that is logged where it occurs.
 bool is_reported(const Error& why) { return why == HandlerErrc::acks_zero_failed || why == NetErrc::closed_by_us; }
 
-bool accepts_version(const Api& api, std::int16_t version) {
+bool accepts_version(const Api& api, const Session& session, std::int16_t version) {
   // ApiVersions accepts every version, so that a newer client learns which versions are supported (KIP-511).
   if (api.key == wire::ApiKey::API_VERSIONS) return true;
-  return api.version_min <= version && version <= api.version_max;
+  return api.oldest_version_on(session) <= version && version <= api.version_max;
 }
 
 // Decodes the header into the context.  Returns the rest of the frame, which is the body.
@@ -151,6 +163,7 @@ Task<Result<EncodedResponse>> respond_to_raw_token(std::unique_ptr<Request> requ
   RequestContext& context = request->context;
   Session& session = context.session();
   const SaslOutcome outcome = co_await authenticate(context.services(), session, request->frame.bytes);
+  if (outcome.has_repeated_nonce) note_old_client(context, kRepeatedNonce, 0);
   EncodedResponse response;
   response.is_silent = outcome.has_failed || !outcome.has_token;  // The protocol has no way to report a failure.
   response.writer.write_view(as_bytes(outcome.bytes));
@@ -183,7 +196,7 @@ Admission admit(const ApiTable& apis, const Session& session, ByteView frame) {
   if (!target) return {nullptr, "frame is shorter than a header"};
   const Api* api = apis.find(target->api_key);
   if (api == nullptr || !api->is_served_on(session)) return {nullptr, "API is not supported on this listener"};
-  if (!accepts_version(*api, target->api_version)) return {nullptr, "API version is not supported"};
+  if (!accepts_version(*api, session, target->api_version)) return {nullptr, "API version is not supported"};
   if (!session.is_authenticated && !api->before_authentication) return {nullptr, "connection is not authenticated"};
   return {api, {}};
 }
@@ -204,7 +217,10 @@ Task<Result<PendingResponse>> begin_request(Services& services, Session& session
   }
   const auto target = target_of(frame.bytes);
   const auto [api, refusal] = admit(apis_of(services, session), session, frame.bytes);
-  if (api == nullptr) co_return refuse(session, refusal, target);
+  if (api == nullptr) {
+    const bool has_header = target && apis_of(services, session).find(target->api_key) != nullptr;
+    co_return refuse(session, refusal, target, has_header ? client_id_in(frame.bytes) : "");
+  }
   if (session.sasl != nullptr) {
     const std::string_view not_now = session.sasl->refusal(api->key, services.clock.now());
     if (!not_now.empty() && session.sasl->has_expired(services.clock.now()))
@@ -236,7 +252,8 @@ Task<Result<PendingResponse>> begin_request(Services& services, Session& session
     if (has_changes_to_audit(request->context)) call = audit_changes(request->context, *body, std::move(call));
     co_return finish_request(std::move(request), std::move(call));
   }
-  auto begun = co_await api->begin(request->context, *body);
+  const auto begin = target->api_version < api->version_min && api->begin_old != nullptr ? api->begin_old : api->begin;
+  auto begun = co_await begin(request->context, *body);
   if (!begun && is_reported(begun.error())) co_return begun.error();
   if (!begun) co_return refuse(session, begun.error().message(), target);
   if (is_abandoned(request->context)) co_return abandon(session);  // No later Produce may append before this one.

@@ -7,6 +7,7 @@
 
 #include "server/config/config_providers.h"
 #include "server/config/login_config_file.h"
+#include "server/config/protection.h"
 #include "server/config/sasl_listener.h"
 #include "server/process/start_refusals.h"
 #include "server/runtime/http/url_fetch.h"
@@ -45,6 +46,15 @@ void warn_of_missing_keys(const BrokerConfig& config, std::vector<std::string>& 
 // Returns the name of the source, for the error about a missing process.roles.
 std::string name_of(const ConfigurationSource& source) {
   return source.file.value_or("The environment (KAFKA_PROCESS_ROLES)");
+}
+
+LoadedConfiguration loaded_from(BrokerConfig config, ContainerSettings read) {
+  return {std::move(config),
+          std::move(read.given.warnings),
+          std::move(read.variables),
+          std::move(read.origin),
+          {std::move(read.cluster_id), std::move(read.add_scram), std::move(read.initial_controllers),
+           std::move(read.default_cluster_id), read.has_default_quorum}};
 }
 
 }  // namespace
@@ -87,13 +97,24 @@ ConfigResult<LoadedConfiguration> load_configuration(const ConfigurationSource& 
   if (!config->sasl_of_listener.empty() && !LoginConfigFile::of_process().warning().empty())
     given.warnings.push_back(LoginConfigFile::of_process().warning());
   warn_of_missing_keys(*config, given.warnings);
-  return LoadedConfiguration{
-      std::move(*config),
-      std::move(given.warnings),
-      std::move(read->variables),
-      std::move(read->origin),
-      {std::move(read->cluster_id), std::move(read->add_scram), std::move(read->initial_controllers),
-       std::move(read->default_cluster_id), read->has_default_quorum}};
+  return loaded_from(std::move(*config), std::move(*read));
+}
+
+ConfigResult<LoadedConfiguration> load_configuration_without_listeners(const ConfigurationSource& source) {
+  auto whole = load_configuration(source);
+  if (whole) return whole;
+  auto read = read_settings(source);
+  if (!read) return whole;
+  ConfigMap& keys = read->given.keys;
+  std::erase_if(keys, [](const auto& entry) {
+    return entry.first.find("sasl.") != std::string::npos || !check_protection({entry});
+  });
+  keys["sasl.enabled.mechanisms"] = keys["sasl.mechanism.inter.broker.protocol"] =
+      "SCRAM-SHA-512";  // It needs no file.
+  auto config = BrokerConfig::load(std::move(keys));
+  if (!config) return whole;
+  read->given.warnings.push_back("The node would not start in this environment: " + whole.error().message);
+  return loaded_from(std::move(*config), std::move(*read));
 }
 
 int fail(const std::string& why) {

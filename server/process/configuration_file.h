@@ -41,6 +41,10 @@ ConfigResult<ContainerSettings> read_settings(const ConfigurationSource& source)
 // Loads and checks the configuration of a process.  Blocking.
 ConfigResult<LoadedConfiguration> load_configuration(const ConfigurationSource& source);
 
+// The same for a command that opens no listener.  A problem with logins or plug-ins is only a warning: the process may
+// lack the environment of the service.
+ConfigResult<LoadedConfiguration> load_configuration_without_listeners(const ConfigurationSource& source);
+
 // Prints why a command failed, in one line on stderr.  Returns its exit code.
 int fail(const std::string& why);
 

@@ -10,8 +10,10 @@
 #include "server/client/balancer/automatic_balancer.h"
 #include "server/config/delegation_token_config.h"
 #include "server/config/ineffective_keys.h"
+#include "server/config/old_settings.h"
 #include "server/config/schema_keys.h"
 #include "server/handlers/all_apis.h"
+#include "server/handlers/old_versions/old_versions.h"
 #include "server/handlers/telemetry/telemetry_apis.h"
 #include "server/kraft/quorum/snapshot_writer.h"
 #include "server/kraft/quorum/voter_probe.h"
@@ -39,9 +41,10 @@ std::size_t descriptors_to_reserve() {
   return static_cast<std::size_t>(std::clamp(::sysconf(_SC_OPEN_MAX) / 32, 4L, 32L));
 }
 
-std::vector<Api> apis_to_serve(bool has_telemetry) {
+std::vector<Api> apis_to_serve(const BrokerConfig& config, bool has_telemetry) {
   std::vector<Api> apis = all_apis();
   if (has_telemetry) add_telemetry_apis(apis);
+  if (config.value(kOldClientsKey) == "true") add_old_versions(apis);
   return apis;
 }
 
@@ -58,7 +61,7 @@ Node::Node(BrokerConfig config, StorageDirectories directories)
                       [this](DynamicBrokerConfig::ConfigPtr next) { return reconfigure(std::move(next)); }),
       telemetry_(shared_.config->value("muir.client.telemetry.enable") == "true" ? std::make_unique<ClientTelemetry>()
                                                                                  : nullptr),
-      apis_(apis_to_serve(telemetry_ != nullptr), shared_.config->unstable_api_versions_enable) {}
+      apis_(apis_to_serve(*shared_.config, telemetry_ != nullptr), shared_.config->unstable_api_versions_enable) {}
 
 Node::~Node() = default;
 

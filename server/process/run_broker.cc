@@ -13,6 +13,7 @@
 #include "server/kraft/quorum/first_format.h"
 #include "server/process/configuration_file.h"
 #include "server/process/in_place_upgrade.h"
+#include "server/process/log_environment.h"
 #include "server/process/node.h"
 #include "server/process/service_process.h"
 #include "server/process/upgrade_check.h"
@@ -122,6 +123,7 @@ int start_and_serve(const BrokerArguments& arguments, InPlaceUpgrade& upgrade) {
 
 int run_broker(const BrokerArguments& arguments) {
   if (arguments.check_upgrade) return check_succession(arguments.source, *arguments.check_upgrade);
+  apply_log_environment();
   InPlaceUpgrade upgrade;
   if (const auto opened = upgrade.open(); !opened) return fail(opened.error().message);
   const int exit_code = fail_without_threads([&] { return start_and_serve(arguments, upgrade); });

@@ -44,7 +44,6 @@ Task<Result<EncodedResponse>> forward_raw_token(RequestContext& ctx, ByteView to
   if (!upstream) co_return upstream.error();
   wire::SaslAuthenticateRequest request;
   request.auth_bytes = token;
-  client.note_login_message(token);
   wire::SaslAuthenticateResponse response;
   const MessagePair messages(request, response);
   const auto received = co_await (*upstream)->call(messages, 0);
@@ -52,6 +51,7 @@ Task<Result<EncodedResponse>> forward_raw_token(RequestContext& ctx, ByteView to
   const bool is_rejected = response.error_code != ErrorCode::NONE;
   if (is_rejected)
     co_return client.fail(node_error(NodeErrc::login_failed, "the broker rejected the client's credentials"));
+  client.note_login_message(ctx, token);
   EncodedResponse encoded;
   encoded.writer.write_view(response.auth_bytes);
   // The broker's last token is a signature in SCRAM, and empty in all other mechanisms.  Kerberos does not send it.
@@ -71,14 +71,14 @@ void expect_raw_tokens(ProxiedClient& client, ByteView handshake) {
   if (is_kerberos) client.forward_raw_token = forward_raw_token<true>;
 }
 
-void note_login_step(const RequestContext& ctx, ProxiedClient& client, ByteView body) {
+void note_login_step(RequestContext& ctx, ProxiedClient& client, ByteView body) {
   wire::Reader reader(body);
   wire::SaslHandshakeRequest handshake;
   wire::SaslAuthenticateRequest step;
   if (ctx.api_key == wire::ApiKey::SASL_HANDSHAKE) {
     if (decode(reader, ctx.api_version, handshake)) client.note_mechanism(handshake.mechanism);
   } else if (decode(reader, ctx.api_version, step)) {
-    client.note_login_message(step.auth_bytes);
+    client.note_login_message(ctx, step.auth_bytes);
   }
 }
 

@@ -104,8 +104,7 @@ class ForwardedRequest {
         names_(ctx.session().tenant == nullptr ? Translation()
                                                : Translation(*ctx.session().tenancy, ctx.api_key, version_)) {
     if (ctx.api_key == ApiKey::TXN_OFFSET_COMMIT) client_.note_transactional_offsets();
-    if (version_ != ctx.api_version)
-      ctx.services().get<ProxyServices>().of_this_shard().old_clients.report(ctx, client_.gate().findings);
+    if (version_ != ctx.api_version) client_.note_old_use(ctx, wire::name(ctx.api_key), ctx.api_version);
   }
 
   // Returns when the broker's socket has taken the request, or it is clear that the request is not forwarded.

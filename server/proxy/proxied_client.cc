@@ -2,7 +2,9 @@
 
 #include <utility>
 
+#include "auth/sasl/scram_message.h"
 #include "server/proxy/proxy_services.h"
+#include "server/request/old_clients.h"
 #include "server/request/tenant_field.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
@@ -132,8 +134,23 @@ Task<Result<>> ProxiedClient::wait_at_gate(RequestEffect effect, bool has_begun)
   co_return ok();
 }
 
-void ProxiedClient::note_login_message(ByteView message) {
-  if (!mechanism_.empty()) login_ = login_in(std::exchange(mechanism_, ""), as_text(message));
+void ProxiedClient::note_login_message(RequestContext& ctx, ByteView message) {
+  if (const std::string nonce = std::exchange(scram_nonce_, ""); !nonce.empty()) {
+    const auto last = auth::parse_scram_client_final(as_text(message));
+    if (last && last->nonce.starts_with(nonce + nonce)) note_old_use(ctx, kRepeatedNonce, 0);
+  }
+  if (mechanism_.empty()) return;
+  const auto first = mechanism_.starts_with("SCRAM-") ? auth::parse_scram_client_first(as_text(message)) : std::nullopt;
+  if (first) scram_nonce_ = first->nonce;
+  login_ = login_in(std::exchange(mechanism_, ""), as_text(message));
+}
+
+void ProxiedClient::note_old_use(RequestContext& ctx, std::string_view api, std::int16_t version) {
+  note_old_client(ctx, api, version);
+  gate_.findings.add_old_client(
+      fmt::format("client.id={} host={} api={} version={}", ctx.client_id.substr(0, OldClients::kTextBytesMax),
+                  ctx.session().client_host, api, version),
+      services_.clock.now());
 }
 
 // A member sends heartbeats, so it needs no lease.

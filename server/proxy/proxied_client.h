@@ -66,7 +66,9 @@ class ProxiedClient final : public ProxySession, private SwitchGate::GateClient 
   void note_activity(RequestActivity& activity);
   // For a client that passes its credentials through.  The mechanism is followed by its messages.
   void note_mechanism(std::string_view mechanism) { mechanism_ = mechanism; }
-  void note_login_message(ByteView message);
+  void note_login_message(RequestContext& ctx, ByteView message);
+  // Notes a use that Kafka 4 would reject, also for the check of a switch.  `api` is a static text.
+  void note_old_use(RequestContext& ctx, std::string_view api, std::int16_t version);
   void note_transactional_offsets() { sends_transactional_offsets_ = true; }
 
  private:
@@ -104,7 +106,8 @@ class ProxiedClient final : public ProxySession, private SwitchGate::GateClient 
   std::int32_t writes_ = 0;
   std::optional<Instant> silent_write_at_;  // The time of its last Produce with acks=0.
   std::vector<Sleep*> waits_;
-  std::string mechanism_;  // Until its first message.
+  std::string mechanism_;    // Until its first message.
+  std::string scram_nonce_;  // From the first message of SCRAM until the last one.
   std::optional<ClientUse> login_;
   std::set<ClientActivity::Lease> leases_;
   std::unique_ptr<TurnedConnection> turned_;

@@ -9,7 +9,6 @@
 #include "server/net/buffer.h"
 #include "server/net/request_memory.h"
 #include "server/proxy/listener_link_status.h"
-#include "server/proxy/old_client_log.h"
 #include "server/proxy/route_settings.h"
 #include "server/proxy/switch_gate.h"
 #include "server/proxy/tenant_gate.h"
@@ -58,7 +57,6 @@ struct ProxyServices {
     Routes routes;
     std::map<std::string, SwitchGate, std::less<>> gates;  // By listener name.
     TenantGatesOfListeners tenant_gates;
-    OldClientLog old_clients;
   };
 
   OfShard& of_this_shard() const { return *shards[Shard::current()->id().value]; }

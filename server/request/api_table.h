@@ -20,7 +20,7 @@ enum class Listeners { broker, controller, all };
 // One API that this process serves.  Defined in the file of its handler.
 struct Api {
   wire::ApiKey key;
-  std::int16_t version_min;  // As advertised and accepted.
+  std::int16_t version_min;  // As Kafka 4 advertises and accepts them.
   std::int16_t version_max;
   Listeners listeners;
   bool before_authentication = false;  // Served before the client has authenticated.
@@ -29,11 +29,16 @@ struct Api {
   // Decodes the body and does the part that must not overlap with later requests of the connection.  The request's
   // frame and context outlive the PendingResponse.
   Task<Result<PendingResponse>> (*begin)(RequestContext& ctx, ByteView body) = nullptr;
+  // The same for the versions below version_min, on the listeners of a broker.  Null if those are not served.
+  Task<Result<PendingResponse>> (*begin_old)(RequestContext& ctx, ByteView body) = nullptr;
 
   bool is_on_broker() const { return listeners != Listeners::controller; }
   bool is_on_controller() const { return listeners != Listeners::broker; }
   bool is_served_on(const Session& session) const {
     return session.is_controller_listener ? is_on_controller() : is_on_broker();
+  }
+  std::int16_t oldest_version_on(const Session& session) const {
+    return begin_old != nullptr && !session.is_controller_listener ? std::int16_t{0} : version_min;
   }
 };
 

@@ -3,12 +3,17 @@
 #include <algorithm>
 #include <string>
 
+#include <fcntl.h>
+#include <spdlog/sinks/rotating_file_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
 
 #include "wire/base/check.h"
 
 namespace muir::server {
 namespace {
+
+// Lines have Kafka's layout, `[time] LEVEL event`, so that existing searches in logs still work.
+constexpr const char* kLinePattern = "[%Y-%m-%d %H:%M:%S,%e] %v";
 
 constexpr std::string_view kNames[] = {
     kRootLogger,
@@ -87,10 +92,9 @@ LoggerTree& LoggerTree::instance() {
   return tree;
 }
 
-// Lines have Kafka's layout, `[time] LEVEL event`, so that existing searches in logs still work.
 LoggerTree::LoggerTree() {
   const auto sink = std::make_shared<spdlog::sinks::stdout_sink_mt>();
-  sink->set_pattern("[%Y-%m-%d %H:%M:%S,%e] %v");
+  sink->set_pattern(kLinePattern);
   for (const std::string_view name : kNames) {
     auto logger = std::make_unique<spdlog::logger>(std::string(name), sink);
     logger->flush_on(spdlog::level::info);
@@ -98,6 +102,21 @@ LoggerTree::LoggerTree() {
   }
   find(kRootLogger)->own = LogLevel::kInfo;
   apply_levels();
+}
+
+std::string LoggerTree::add_file(const std::string& path) {
+  constexpr std::size_t kFileBytesMax = 100 << 20, kOlderFilesMax = 9;
+  spdlog::file_event_handlers events;
+  events.after_open = [](const auto&, std::FILE* file) { ::fcntl(::fileno(file), F_SETFD, FD_CLOEXEC); };
+  try {
+    const auto sink =
+        std::make_shared<spdlog::sinks::rotating_file_sink_mt>(path, kFileBytesMax, kOlderFilesMax, false, events);
+    sink->set_pattern(kLinePattern);
+    for (const Named& named : all_) named.logger->sinks().push_back(sink);
+    return "";
+  } catch (const spdlog::spdlog_ex& error) {
+    return error.what();
+  }
 }
 
 LoggerTree::Named* LoggerTree::find(std::string_view name) {

@@ -3,6 +3,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -31,6 +32,10 @@ class LoggerTree {
   spdlog::logger& named(std::string_view name);  // `name` must be a logger: contains(name).
   bool contains(std::string_view name) const;
   void set(std::string_view name, std::optional<LogLevel> level);
+
+  // Also appends all lines to this file and rotates it.  Returns why that fails, or an empty text.  No other thread
+  // may log meanwhile.
+  std::string add_file(const std::string& path);
 
  private:
   struct Named {

@@ -31,6 +31,14 @@ class VersionCodec {
   // Like wire::encode(), but leaves out the fields that a removed version lacks, whatever their values.
   Result<> encode(const MessageTable& table, Writer& writer, const void* message) const;
 
+  // A struct has the index of a field that only its removed version has in its leader epoch.  These return the bytes
+  // for an index of decode(), and the index for bytes that encode() is to write.
+  ByteView removed_field(std::int32_t index) const { return removed_fields_.at(static_cast<std::size_t>(index)); }
+  std::int32_t add_removed_field(ByteView bytes) {
+    removed_fields_.push_back(bytes);
+    return static_cast<std::int32_t>(removed_fields_.size() - 1);
+  }
+
  private:
   bool is_removed(const MessageTable& table) const;
 

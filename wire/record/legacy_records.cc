@@ -37,15 +37,14 @@ Result<RecordView> record_of(const LegacyBatchView& message) {
 
 Result<std::span<const RecordView>> LegacyRecordReader::read(const LegacyBatchView& message, std::size_t bytes_max) {
   records_.clear();
-  const auto own = record_of(message);
-  if (!own) return own.error();
   if (message.compression() == CompressionType::none) {
+    const auto own = record_of(message);
+    if (!own) return own.error();
     messages_ = message.bytes();
     records_.push_back(*own);
     return std::span<const RecordView>(records_);
   }
-  if (!own->value) return RecordErrc::bad_record;
-  const auto messages = unfold(message, *own->value, bytes_max);
+  const auto messages = decompress(message, bytes_max);
   if (!messages) return messages.error();
   messages_ = *messages;
   const auto read = read_inner(message, *messages);
@@ -85,8 +84,10 @@ Result<void> LegacyRecordReader::make_offsets_absolute(Offset wrapper_offset) {
   return ok();
 }
 
-Result<ByteView> LegacyRecordReader::unfold(const LegacyBatchView& wrapper, ByteView compressed,
-                                            std::size_t bytes_max) {
+Result<ByteView> LegacyRecordReader::decompress(const LegacyBatchView& wrapper, std::size_t bytes_max) {
+  const auto own = record_of(wrapper);
+  if (!own || !own->value) return RecordErrc::bad_record;
+  const ByteView compressed = *own->value;
   const CompressionType type = wrapper.compression();
   if (!wrapper.compression_is_known() || type == CompressionType::zstd) return RecordErrc::unknown_compression;
   if (wrapper.magic() == 0 && type == CompressionType::lz4) return unfold_old_lz4(compressed, bytes_max);

@@ -20,13 +20,15 @@ class LegacyRecordReader {
   // -1 in format 0.  Fails with bad_record where Kafka would not read on, unknown_compression, or as Decompressor.
   Result<std::span<const RecordView>> read(const LegacyBatchView& message, std::size_t bytes_max);
 
+  // Returns the messages in a compressed one, until the next call.  Fails as read().
+  Result<ByteView> decompress(const LegacyBatchView& wrapper, std::size_t bytes_max);
+
   // Returns the uncompressed messages of the last successful read(): one for each record, of its `size_bytes`.
   ByteView messages() const { return messages_; }
 
  private:
   Result<void> read_inner(const LegacyBatchView& wrapper, ByteView messages);
   Result<void> make_offsets_absolute(Offset wrapper_offset);
-  Result<ByteView> unfold(const LegacyBatchView& wrapper, ByteView compressed, std::size_t bytes_max);
   Result<ByteView> unfold_old_lz4(ByteView compressed, std::size_t bytes_max);
 
   Decompressor decompressor_;

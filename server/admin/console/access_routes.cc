@@ -117,11 +117,12 @@ operations::ConnectionFilter read_connection_filter(ApiArguments& arguments) {
   return {arguments.text("tenant").value_or(""), arguments.text("user").value_or("")};
 }
 
-JsonResult list_connections(ApiCall& call) {
+template <auto kList>
+JsonResult with_connection_filter(ApiCall& call) {
   const operations::ConnectionFilter filter = read_connection_filter(call.arguments);
   const auto limit = call.arguments.integer("limit", 1, kListedConnectionsMax).value_or(kListedConnectionsDefault);
   if (auto valid = call.arguments.finish(); !valid) return valid.error();
-  return operations::list_connections(call.cluster, filter, static_cast<std::int32_t>(limit));
+  return kList(call.cluster, filter, static_cast<std::int32_t>(limit));
 }
 
 JsonResult close_connections(ApiCall& call) {
@@ -131,7 +132,8 @@ JsonResult close_connections(ApiCall& call) {
 }
 
 constexpr ApiRoute kAccessRoutes[] = {
-    {"GET", "connections", list_connections},
+    {"GET", "connections", with_connection_filter<operations::list_connections>},
+    {"GET", "old-clients", with_connection_filter<operations::list_old_clients>},
     {"DELETE", "connections", close_connections},
     {"GET", "users", without_arguments<operations::list_users>},
     {"PUT", "users/*", set_user},

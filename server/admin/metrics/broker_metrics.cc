@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "server/admin/metrics/writers.h"
+#include "server/request/old_clients.h"
 
 namespace muir::server {
 namespace {
@@ -40,8 +41,10 @@ void write_topics(const Scrape& scrape) {
                  Event::batches_with_invalid_offsets);
   scrape.counter(name("nokeycompactedtopicrecords"), "Records without a key that compacted topics refused.",
                  Event::records_without_key);
-  scrape.out.counter(name("fetchmessageconversions"), "Always 0: records are never converted.", 0);
-  scrape.out.counter(name("producemessageconversions"), "Always 0: records are never converted.", 0);
+  scrape.out.counter(name("fetchmessageconversions"), "Records converted for old consumers.",
+                     OldClients::of_process().converted_fetched_records.load());
+  scrape.out.counter(name("producemessageconversions"), "Records of old producers that were converted.",
+                     OldClients::of_process().converted_produced_records.load());
 }
 
 void write_replicas(const Scrape& scrape) {

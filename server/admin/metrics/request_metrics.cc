@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "server/admin/metrics/writers.h"
+#include "server/request/old_clients.h"
 #include "wire/codec/error_code.h"
 #include "wire/schema/registry.h"
 
@@ -46,6 +47,13 @@ void write_counts(Exposition& out, const Requests& requests) {
   }
 }
 
+void write_old_requests(Exposition& out) {
+  auto& requests = out.counter("muir_old_client_requests_total", "Requests and logins that Kafka 4 would reject.");
+  for (const OldClients::Group& group : OldClients::of_process().counts(system_clock().now()))
+    for (const auto& [use, count] : group.requests)
+      requests.add({{"api", use.first}, {"version", fmt::to_string(use.second)}, {"tenant", group.tenant}}, count);
+}
+
 void write_summaries(const Scrape& scrape, const Requests& requests) {
   using enum RequestMeasure;
   const auto write = [&](std::string_view name, std::string_view help, RequestMeasure measure, double unit) {
@@ -67,7 +75,7 @@ void write_summaries(const Scrape& scrape, const Requests& requests) {
   write("temporarymemorybytes", "Memory that decoding a request allocates.", temporary_bytes, 1);
 
   Summary conversions(scrape.out, scrape.recent, fmt::format("{}messageconversionstimems", kPrefix),
-                      "Always 0: records are never converted.", 1);
+                      "Always 0: the time of conversions is a part of the local time.", 1);
   for (const auto& [request, metrics] : requests)
     conversions.add_zeros({{"request", request}}, metrics.measures[local].count());
 }
@@ -134,6 +142,7 @@ double maximum_of(const Histogram& values) {
 void write_request_metrics(const Scrape& scrape) {
   const Requests requests = by_name(scrape.sample.total);
   write_counts(scrape.out, requests);
+  write_old_requests(scrape.out);
   write_summaries(scrape, requests);
   write_mean_times(scrape, requests);
   write_durations(scrape.out, requests);

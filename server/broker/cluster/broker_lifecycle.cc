@@ -4,6 +4,7 @@
 
 #include "server/broker/cluster/registration_refusal.h"
 #include "server/config/encryption_settings.h"
+#include "server/config/old_settings.h"
 #include "server/kraft/channel/registration_fields.h"
 #include "server/kraft/quorum/unsupported_metadata.h"
 #include "server/metadata/link_resources.h"
@@ -91,6 +92,7 @@ Task<wire::BrokerRegistrationResponse> BrokerLifecycle::send_registration(std::i
   if (has_key_source(config_)) features.emplace(kEncryptionFeature, FeatureRange{0, 1});
   features.emplace(kLinksFeature, FeatureRange{0, kLinksLevelMax});
   features.emplace(kLogReportsFeature, FeatureRange{0, 1});
+  if (config_.value(kOldClientsKey) == "true") features.emplace(kOldClientsFeature, FeatureRange{0, 1});
   copy_features(features, request.features);
   request.rack = std::nullopt;
   if (config_.broker_rack) request.rack = *config_.broker_rack;

@@ -50,9 +50,7 @@ std::string LoadedRegistry::problem_with_topic() const {
   const TopicImage* const found = image.topics.find(StoredTopicView(topic()));
   if (found == nullptr) return "";
   if (found->partitions.size() != 1) return "The topic _schemas must have one partition";
-  const DynamicConfigs& settings = image.configs.of({ConfigResourceType::TOPIC, topic()});
-  const auto policy = settings.find("cleanup.policy");
-  return policy != settings.end() && trim(policy->second) == "compact"
+  return has_topic_setting(image, topic(), "cleanup.policy", "compact")
              ? ""
              : "The topic _schemas needs cleanup.policy=compact, or its schemas expire";
 }

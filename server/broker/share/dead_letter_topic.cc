@@ -1,10 +1,9 @@
 #include "server/broker/share/dead_letter_topic.h"
 
-#include <charconv>
-
 #include <fmt/format.h>
 
 #include "server/config/config_text.h"
+#include "server/config/topic_values.h"
 #include "server/kraft/channel/controller_channel.h"
 #include "server/tenancy/tenant/encryption_check.h"
 #include "server/tenancy/tenant/metadata_allowance.h"
@@ -20,13 +19,6 @@ using NewTopic = wire::CreateTopicsRequest::CreatableTopic;
 
 constexpr std::string_view kEnableKey = "errors.deadletterqueue.group.enable";
 constexpr std::string_view kTimestampTypeKey = "message.timestamp.type";
-
-bool is_true(std::string_view text) { return to_lower(trim(text)) == "true"; }
-
-std::string_view setting(const DynamicConfigs& configs, std::string_view key) {
-  const auto found = configs.find(key);
-  return found == configs.end() ? std::string_view() : trim(found->second);
-}
 
 DeadLetterResult<> check_name(std::string_view stored, const BrokerConfig& broker, const Tenant* tenant) {
   if (stored.empty()) return DeadLetterFailure{"the group has no errors.deadletterqueue.topic.name"};
@@ -67,15 +59,13 @@ DeadLetterResult<DeadLetterTopic> DeadLetterTopic::of(const GroupCluster& cluste
   if (const auto checked = check_name(name, *broker, tenant); !checked) return checked.error();
   topic.existing = topic.image->topics.find(topic.name.view());
   const DynamicConfigs& configs = topic.image->configs.of({ConfigResourceType::TOPIC, name});
-  if (topic.existing != nullptr && !is_true(setting(configs, kEnableKey)))
+  if (topic.existing != nullptr && own_topic_value(kEnableKey, configs) != "true")
     return DeadLetterFailure{fmt::format("the topic {} does not have {}=true", name, kEnableKey)};
-  if (topic.existing == nullptr &&
-      !is_true(broker->value("errors.deadletterqueue.auto.create.topics.enable").value_or("")))
+  if (topic.existing == nullptr && broker->value("errors.deadletterqueue.auto.create.topics.enable") != "true")
     return DeadLetterFailure{fmt::format("the topic {} does not exist, and is not created automatically", name)};
   topic.copies_records = group->is_true("errors.deadletterqueue.copy.record.enable");
-  topic.batch_bytes_max = static_cast<std::size_t>(broker->message_max_bytes);
-  const std::string_view own_max = setting(configs, "max.message.bytes");
-  std::from_chars(own_max.begin(), own_max.end(), topic.batch_bytes_max);  // Keeps the default if it is not set.
+  const auto own_max = own_topic_value("max.message.bytes", configs);
+  topic.batch_bytes_max = own_max ? std::stoul(*own_max) : static_cast<std::size_t>(broker->message_max_bytes);
   return topic;
 }
 

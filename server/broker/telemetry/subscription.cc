@@ -1,13 +1,13 @@
 #include "server/broker/telemetry/subscription.h"
 
 #include <algorithm>
-#include <charconv>
 #include <set>
 
 #include <fmt/format.h>
 #include <re2/re2.h>
 
 #include "server/config/config_text.h"
+#include "wire/base/java_integer.h"
 #include "wire/record/crc32c.h"
 
 namespace muir::server {
@@ -35,10 +35,8 @@ ClientSubscription subscription_of(const ClientAttributes& client, const std::ve
     const auto is_met = [&client](const std::string& pattern) { return matches(client, pattern); };
     if (!std::ranges::all_of(split_list(value_of(subscription, "match")), is_met)) continue;
     for (std::string& prefix : split_list(value_of(subscription, "metrics"))) metrics.insert(std::move(prefix));
-    const std::string_view interval = trim(value_of(subscription, "interval.ms"));
-    std::int32_t interval_ms = 0;
-    if (std::from_chars(interval.begin(), interval.end(), interval_ms).ec == std::errc{})
-      result.interval = std::min(result.interval, std::chrono::milliseconds(interval_ms));
+    if (const auto interval_ms = parse_java_integer<std::int32_t>(trim(value_of(subscription, "interval.ms"))))
+      result.interval = std::min(result.interval, std::chrono::milliseconds(*interval_ms));
   }
   if (metrics.contains("*")) metrics = {"*"};
   result.metrics.assign(metrics.begin(), metrics.end());

@@ -34,6 +34,21 @@ void show_connections(const boost::json::value& result, Report& report) {
   if (connections.as_array().empty()) report.add_sentence(kNoConnectionMatches);
 }
 
+void show_old_clients(const boost::json::value& result, Report& report) {
+  const auto& clients = result.at("clients");
+  report.add_table(clients, {{"TENANT", "tenant"},
+                             {"USER", "user"},
+                             {"BROKER", "broker_id"},
+                             {"HOST", "host"},
+                             {"CLIENT ID", "client_id"},
+                             {"API", "api"},
+                             {"VERSION", "version"},
+                             {"IDLE (s)", "idle_seconds"}});
+  if (const auto shown = std::ssize(clients.as_array()); shown < result.at("total").as_int64())
+    report.add_sentence(fmt::format("These are {} of {} entries.", shown, cell_text(result.at("total"))));
+  if (clients.as_array().empty()) report.add_sentence("No old client was served in the last week since the start.");
+}
+
 void show_closed_connections(const boost::json::value& result, Report& report) {
   report.add_sentence(
       fmt::format("Closed connections: {}. Their clients can connect again while they have a credential.",
@@ -58,6 +73,11 @@ void add_connection_verbs(Verbs& verbs, const Command& connection) {
        [options](ClusterConnection& cluster) { return list_connections(cluster, options->filter, options->limit); },
        show_connections});
   listing.add("--limit", options->limit, "How many connections are shown, up to 10000").show_default();
+  const Command old = add_with_filter(
+      {"old", "List the recent clients that Kafka 4 would reject", "muir connection old --tenant acme",
+       [options](ClusterConnection& cluster) { return list_old_clients(cluster, options->filter, options->limit); },
+       show_old_clients});
+  old.add("--limit", options->limit, "How many entries are shown, up to 10000").show_default();
   add_with_filter({"close", "Close the connections of a user or a tenant",
                    "muir connection close --tenant acme --user alice",
                    [options](ClusterConnection& cluster) { return close_connections(cluster, options->filter); },

@@ -11,7 +11,7 @@
 namespace muir::server {
 
 int run_format(const FormatArguments& arguments) {
-  const auto loaded = load_configuration(arguments.source);
+  const auto loaded = load_configuration_without_listeners(arguments.source);
   if (!loaded) return fail(loaded.error().message);
   print_warnings(loaded->file_warnings);
 

@@ -64,31 +64,13 @@ OperationResult<std::vector<OperationError>> on_every_node(ClusterConnection& cl
   return errors;
 }
 
-json::object connection_json(const wire::DescribeConfigsResponse::DescribeConfigsResourceResult& entry,
-                             const json::value& broker_id) {
-  json::object connection{{"broker_id", broker_id}, {"tenant", nullptr}, {"user", nullptr},
-                          {"host", nullptr},        {"port", nullptr},   {"listener", nullptr}};
-  for (const auto& field : entry.synonyms) {
-    const std::string text(field.value.value_or(""));
-    if (field.name == "port" || field.name.ends_with("_seconds"))
-      connection[field.name] = std::strtoll(text.c_str(), nullptr, 10);
-    else
-      connection[field.name] = text.empty() ? json::value() : json_text(text);
-  }
-  return connection;
-}
-
-}  // namespace
-
-JsonResult list_connections(ClusterConnection& cluster, const ConnectionFilter& filter, std::int32_t limit) {
-  if (limit < 1 || limit > kListedConnectionsMax)
-    return invalid_argument(fmt::format("The limit must be from 1 to {}, not {}.", kListedConnectionsMax, limit));
-  json::array connections, warnings;
-  std::int64_t total = 0;
-  const auto errors = on_every_node(cluster, [&](std::string_view address, const json::value& id) -> OperationResult<> {
-    std::vector<std::string> keys{fmt::format("limit={}", std::max<std::int64_t>(1, limit - std::ssize(connections)))};
+// The connections, or the old clients, of several nodes.
+struct ConnectionListing {
+  OperationResult<> add(ClusterConnection& cluster, std::string_view address, const json::value& broker_id) {
+    std::vector<std::string> keys{fmt::format("limit={}", std::max<std::int64_t>(1, limit - std::ssize(entries)))};
     if (!filter.tenant.empty()) keys.push_back("tenant=" + filter.tenant);
     if (!filter.user.empty()) keys.push_back("user=" + filter.user);
+    if (is_of_old_clients) keys.emplace_back(kOldClientsFilter);
     wire::DescribeConfigsRequest request;
     request.resources.push_back({kConnectionResourceType, "", std::vector<std::string_view>(keys.begin(), keys.end())});
     const auto response = cluster.call<wire::DescribeConfigsResponse>(address, request);
@@ -97,15 +79,64 @@ JsonResult list_connections(ClusterConnection& cluster, const ConnectionFilter& 
     if (!count) return count.error();
     total += *count;
     for (const auto& entry : response->results.front().configs)
-      if (std::ssize(connections) < limit) connections.push_back(connection_json(entry, id));
+      if (std::ssize(entries) < limit) entries.push_back(to_json(entry, broker_id));
     return {};
-  });
-  if (!errors) return errors.error();
-  add_warnings(warnings, *errors);
-  return json::object{
-      {"connections", sorted_by(std::move(connections), {"tenant", "user", "broker_id", "host", "port"})},
-      {"total", total},
-      {"warnings", std::move(warnings)}};
+  }
+
+  json::object to_json(const wire::DescribeConfigsResponse::DescribeConfigsResourceResult& entry,
+                       const json::value& broker_id) const {
+    json::object one{{"broker_id", broker_id}, {"tenant", nullptr}, {"user", nullptr}, {"host", nullptr}};
+    if (!is_of_old_clients) one.insert({{"port", nullptr}, {"listener", nullptr}});
+    for (const auto& field : entry.synonyms) {
+      const std::string text(field.value.value_or(""));
+      if (field.name == "port" || field.name == "version" || field.name.ends_with("_seconds"))
+        one[field.name] = std::strtoll(text.c_str(), nullptr, 10);
+      else
+        one[field.name] = text.empty() ? json::value() : json_text(text);
+    }
+    return one;
+  }
+
+  JsonResult of_all_nodes(ClusterConnection& cluster) {
+    if (limit < 1 || limit > kListedConnectionsMax)
+      return invalid_argument(fmt::format("The limit must be from 1 to {}, not {}.", kListedConnectionsMax, limit));
+    const auto errors = on_every_node(
+        cluster, [&](std::string_view address, const json::value& id) { return add(cluster, address, id); });
+    if (!errors) return errors.error();
+    return result(*errors);
+  }
+
+  json::object result(const std::vector<OperationError>& errors) {
+    json::array warnings;
+    add_warnings(warnings, errors);
+    const char* const last_key = is_of_old_clients ? "idle_seconds" : "port";
+    return {{is_of_old_clients ? "clients" : "connections",
+             sorted_by(std::move(entries), {"tenant", "user", "broker_id", "host", last_key})},
+            {"total", total},
+            {"warnings", std::move(warnings)}};
+  }
+
+  ConnectionFilter filter;
+  std::int32_t limit = 0;
+  bool is_of_old_clients = false;
+  json::array entries{};
+  std::int64_t total = 0;
+};
+
+}  // namespace
+
+JsonResult list_connections(ClusterConnection& cluster, const ConnectionFilter& filter, std::int32_t limit) {
+  return ConnectionListing{filter, limit, false}.of_all_nodes(cluster);
+}
+
+JsonResult list_old_clients(ClusterConnection& cluster, const ConnectionFilter& filter, std::int32_t limit) {
+  return ConnectionListing{filter, limit, true}.of_all_nodes(cluster);
+}
+
+JsonResult list_old_clients_of(ClusterConnection& cluster, std::string_view address, std::int32_t limit) {
+  ConnectionListing listing{{}, limit, true};
+  if (const auto added = listing.add(cluster, address, nullptr); !added) return added.error();
+  return listing.result({});
 }
 
 JsonResult close_connections(ClusterConnection& cluster, const ConnectionFilter& filter) {

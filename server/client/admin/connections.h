@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "server/client/connection/cluster_connection.h"
 #include "server/config/connection_resource.h"
@@ -18,6 +19,11 @@ struct ConnectionFilter {
 // Returns {"connections": [...], "total": N, "warnings": [...]}, with `limit` connections at most.  A broker that does
 // not respond gives a warning.
 JsonResult list_connections(ClusterConnection& cluster, const ConnectionFilter& filter, std::int32_t limit);
+
+// The same for the recent clients that Kafka 4 would reject, in "clients".
+JsonResult list_old_clients(ClusterConnection& cluster, const ConnectionFilter& filter, std::int32_t limit);
+// The same for the broker at `address`, which is one of Muir.
+JsonResult list_old_clients_of(ClusterConnection& cluster, std::string_view address, std::int32_t limit);
 
 // Returns {"closed": N}.  If a broker does not respond, it closes the connections of the others and then fails.
 JsonResult close_connections(ClusterConnection& cluster, const ConnectionFilter& filter);

@@ -5,11 +5,13 @@
 #include <ctime>
 #include <set>
 
+#include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
 #include "server/client/admin/broker_troubles.h"
 #include "server/client/admin/cluster.h"
 #include "server/client/admin/configs.h"
+#include "server/client/admin/connections.h"
 #include "server/client/admin/json_values.h"
 #include "server/client/admin/liveness.h"
 #include "server/client/admin/tenants.h"
@@ -58,6 +60,19 @@ std::map<balancer::BrokerId, std::int64_t> read_clock_errors(ClusterConnection& 
   return errors;
 }
 
+// Returns an empty text if there are none.  A broker of an earlier release rejects the call, and those clients too.
+std::string describe_old_clients(ClusterConnection& cluster, std::string_view address) {
+  constexpr std::int32_t kNamedClientsMax = 3;
+  const auto listed = operations::list_old_clients_of(cluster, address, kNamedClientsMax);
+  if (!listed || listed->at("clients").as_array().empty()) return "";
+  std::string text = fmt::format("uses: {}", listed->at("total").as_int64());
+  for (const json::value& one : listed->at("clients").as_array()) {
+    text += fmt::format(", client.id={} host={} api={}", json::serialize(one.at("client_id")),
+                        json::serialize(one.at("host")), json::serialize(one.at("api")));
+  }
+  return text;
+}
+
 // Collects the facts.  What may not be read is left out, with a warning.
 class Examination {
  public:
@@ -91,6 +106,7 @@ class Examination {
     for (const auto& [id, address] : state_.layout.brokers) {
       const bool is_muir = clock_errors.contains(id);
       add_broker(cluster, id, clock_errors[id]);
+      if (is_muir) subjects_.back().problem = describe_old_clients(cluster, address);
       // A broker describes its own keys only if they are set.
       auto& values = subjects_.back().settings.values;
       if (is_muir && !values.empty()) values.emplace("muir.undelete.retention.ms", "0");

@@ -102,6 +102,7 @@ TEST(DoctorRules, FindEachFaultOfABroker) {
   expect_rules(Kind::broker, {{"offsets-topic-impossible", {set("offsets.topic.replication.factor", "4")}},
                               {"transactions-topic-impossible", {set("transaction.state.log.replication.factor", "4")}},
                               {"full-disk", {set(&Subject::has_full_disk, true)}},
+                              {"old-clients", {set(&Subject::problem, "uses: 1")}},
                               {"different-clock", {set(&Subject::clock_error_seconds, -3600)}},
                               {"different-retention", {set(&ClusterFacts::retentions, {"a week", "an hour"})}},
                               {"temporary-directory", {set("log.dirs", "/data,/tmp/kafka")}},

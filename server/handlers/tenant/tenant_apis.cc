@@ -91,6 +91,7 @@ ApiTable tenant_apis(const ApiTable& of_operator) {
   }
   for (const auto& own : {tenant_topic_apis(), tenant_config_apis(), tenant_replica_apis(), tenant_cluster_apis()})
     apis.insert(apis.end(), own.begin(), own.end());
+  for (Api& api : apis) api.begin_old = of_operator.find(static_cast<std::int16_t>(api.key))->begin_old;
   return ApiTable(std::move(apis));
 }
 

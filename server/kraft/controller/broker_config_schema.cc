@@ -97,8 +97,7 @@ std::vector<EffectiveTopicConfig> BrokerConfigSchema::effective_topic_configs(co
 std::string BrokerConfigSchema::effective_topic_config(std::string_view key, const DynamicConfigs& topic,
                                                        const DynamicConfigs& node,
                                                        const DynamicConfigs& cluster) const {
-  const auto own = topic.find(key);
-  if (own != topic.end()) return own->second;
+  if (auto own = own_topic_value(key, topic)) return std::move(*own);
   if (auto value = inherited_topic_value(key, layered(node, cluster))) return std::move(*value);
   return default_value(ConfigResourceType::TOPIC, key).value_or("");
 }

@@ -2,7 +2,14 @@
 
 #include <string>
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
+
+#include "server/config/config_text.h"
+#include "server/config/describe.h"
+#include "server/config/key_table.h"
+#include "server/config/topic_values.h"
+#include "server/metadata/retention.h"
 
 // The sentences in this file were observed: they are what Apache Kafka answered to the same requests.
 namespace muir::server {
@@ -17,6 +24,54 @@ class BrokerConfigSchemaTest : public testing::Test {
 
   BrokerConfigSchema schema{*BrokerConfig::load(BrokerConfig::embedded_default())};
 };
+
+// Returns a value that is not the default, as Kafka prints it, and then its other spellings.
+std::vector<std::string> spellings_for(const ConfigKey& key) {
+  const std::string usual(key.default_text);
+  if (key.type == ConfigType::BOOLEAN && usual == "true") return {"false", "False", "FALSE", " false "};
+  if (key.type == ConfigType::BOOLEAN) return {"true", "True", "TRUE", " true "};
+  if (key.type == ConfigType::DOUBLE) return {"0.25", "+0.25", " .25", "25e-2", "0.25d"};
+  if (key.name == "cleanup.policy") return {"compact,delete", " compact , delete ", "compact,delete,compact"};
+  if (key.type == ConfigType::LIST) return {"0:1,1:2", " 0:1 , 1:2 "};
+  if (key.type == ConfigType::STRING) {
+    const std::string word = key.rule.words.empty() ? usual : split_list(key.rule.words).back();
+    return {word, " " + word, word + "\t"};
+  }
+  const std::string number = key.name.ends_with(".level") || key.name == "min.insync.replicas" ? "2" : "2000000";
+  return {number, "+" + number, "00" + number, " " + number + " "};
+}
+
+TEST_F(BrokerConfigSchemaTest, EveryReaderGetsTheSameValueForEachSpellingAtEachLevel) {
+  const BrokerConfig file = *BrokerConfig::load(BrokerConfig::embedded_default());
+  const auto read = [](const ConfigKey& key, const ConfigMap& topic, const ConfigMap& node, const ConfigMap& cluster,
+                       const BrokerConfig& of_file) {
+    const BrokerConfigSchema of_controller(of_file);
+    const BrokerConfig broker = of_file.with_dynamic(cluster, node).value();
+    const Retention retention = retention_of(topic, overridden_defaults(defaults_of_file(of_file), cluster, node));
+    std::string all = fmt::format("{} {} {} {}", of_controller.effective_topic_config(key.name, topic, node, cluster),
+                                  retention.ms, retention.bytes, own_topic_value(key.name, topic).value_or(""));
+    for (const ConfigEntry& entry : describe_topic(topic, broker)) all += " " + entry.value.value_or("null");
+    return all;
+  };
+  for (const ConfigKey& key : topic_keys()) {
+    const auto at_each_level = [&](const std::string& text) {
+      std::vector<std::string> values{read(key, {{std::string(key.name), text}}, {}, {}, file)};
+      for (const TopicSynonym& synonym : synonyms_of_topic_key(key.name)) {
+        ConfigMap given{{std::string(synonym.broker_key), text}};
+        values.push_back(read(key, {}, given, {}, file));
+        values.push_back(read(key, {}, {}, given, file));
+        given.merge(BrokerConfig::embedded_default());
+        values.push_back(read(key, {}, {}, {}, BrokerConfig::load(given).value()));
+      }
+      return values;
+    };
+    const std::vector<std::string> spellings = spellings_for(key);
+    const std::vector<std::string> expected = at_each_level(spellings.front());
+    EXPECT_TRUE(expected.front().starts_with(spellings.front() + " ")) << key.name;
+    for (const std::string& text : std::span(spellings).subspan(1))
+      EXPECT_EQ(at_each_level(text), expected) << key.name << "=" << text;
+  }
+}
 
 TEST_F(BrokerConfigSchemaTest, RefusesSettingsInKafkasWords) {
   using enum ConfigResourceType;

@@ -3,15 +3,13 @@
 #include <algorithm>
 
 #include "server/config/config_text.h"
+#include "server/config/topic_values.h"
 #include "wire/base/text.h"
 
 namespace muir::server {
 namespace {
 
-bool enables_tiering(const DynamicConfigs& own) {
-  const auto found = own.find("remote.storage.enable");
-  return found != own.end() && to_lower(trim(found->second)) == "true";
-}
+bool enables_tiering(const DynamicConfigs& own) { return own_topic_value("remote.storage.enable", own) == "true"; }
 
 }  // namespace
 

@@ -49,8 +49,8 @@ const std::vector<OptionFamily>& option_families() {
        "Use ssl.truststore.location, ssl.enabled.protocols and ssl.cipher.suites, and krb5.conf for Kerberos."},
       {{"-Dlog4j"},
        Level::no_effect,
-       "Muir logs to its standard output, and writes no log4j files.",
-       "Collect the output, for example with journald."},
+       "Muir logs to its standard output and to server.log in LOG_DIR. It reads no configuration of log4j.",
+       "Set levels by KAFKA_LOG4J_ROOT_LOGLEVEL and KAFKA_LOG4J_LOGGERS."},
       {{"-X"}, Level::no_effect, "Muir has no heap limit and no garbage collector.", "None."},
   };
   return families;

@@ -1,13 +1,13 @@
 #include "server/process/migration/stop_check.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
 #include "server/client/admin/cluster.h"
 #include "server/client/admin/metadata_quorum.h"
 #include "server/config/config_text.h"
+#include "server/config/topic_values.h"
 
 namespace muir::server::migration {
 namespace {
@@ -24,11 +24,8 @@ struct PartitionRisks {
 };
 
 std::size_t min_isr_of(const DynamicConfigs& settings, std::size_t otherwise) {
-  const auto at = settings.find("min.insync.replicas");
-  if (at == settings.end()) return otherwise;
-  const std::string_view text = trim(at->second);
-  std::size_t count = 0;
-  return std::from_chars(text.data(), text.data() + text.size(), count).ec == std::errc() ? count : otherwise;
+  const auto count = own_topic_value("min.insync.replicas", settings);  // Brokers have the same key.
+  return count ? std::stoul(*count) : otherwise;
 }
 
 PartitionRisks find_risks(const BrokerConfig& config, const MetadataImage& image) {

@@ -11,6 +11,7 @@
 
 #include "server/config/config_text.h"
 #include "server/config/key_table.h"
+#include "server/config/old_settings.h"
 #include "server/config/reconfiguration.h"
 #include "server/kraft/quorum/bootstrap_checkpoint.h"
 #include "server/kraft/quorum/stored_metadata.h"
@@ -216,6 +217,30 @@ void check_topic_settings(const MetadataImage& image, Findings& findings) {
                 "Kafka 4.4 has no such settings of topics, and Muir ignores them too.", "None."});
 }
 
+void check_changes_since_kafka_3(const BrokerConfig& file, const MetadataImage& image, Findings& findings) {
+  const std::string key = "log.message.timestamp.after.max.ms";
+  const auto config = with_dynamic_settings(file, image);
+  if (!(config ? *config : file).effective().contains(key)) {
+    findings.add({.level = Level::needs_change,
+                  .subject = key,
+                  .found = "The default was unlimited in Kafka 3. Now a record whose timestamp is more than an hour "
+                           "ahead gets INVALID_TIMESTAMP, as with local time or nanoseconds.",
+                  .remedy = "Set it to 9223372036854775807 to keep accepting them, or to 3600000.",
+                  .set = {{key, "9223372036854775807"}}});
+  }
+  const std::string old_clients = "clients with old request versions (KIP-896), and SCRAM of librdkafka before 2.6.1";
+  if (file.value(kOldClientsKey) == "true") {
+    findings.add({Level::works, "old clients",
+                  "Muir serves " + old_clients + ". They fail while a Java broker of Kafka 4 leads or coordinates."});
+  } else {
+    findings.add({.level = Level::needs_change,
+                  .subject = std::string(kOldClientsKey),
+                  .found = "This setting rejects what Kafka 3 serves: " + old_clients + ".",
+                  .remedy = "Remove it until `muir connection old` lists no client.",
+                  .remove = {std::string(kOldClientsKey)}});
+  }
+}
+
 void check_image(const BrokerConfig& config, const MetadataImage& image, Findings& findings) {
   const auto version = image.features.metadata_version();
   if (!version) {
@@ -230,6 +255,8 @@ void check_image(const BrokerConfig& config, const MetadataImage& image, Finding
   }
   check_dynamic_settings(config, image, findings);
   check_topic_settings(image, findings);
+  constexpr FeatureLevel kLastLevelOfKafka3 = 21;
+  if (config.is_broker && *version <= kLastLevelOfKafka3) check_changes_since_kafka_3(config, image, findings);
   findings.add({Level::works, "metadata log",
                 fmt::format("Read up to offset {}: brokers {}, topics {}, {}.", image.last_offset.value,
                             image.cluster.brokers().size(), image.topics.size(), levels)});

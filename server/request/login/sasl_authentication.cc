@@ -9,6 +9,7 @@
 #include "auth/sasl/oauth_bearer_exchange.h"
 #include "auth/sasl/plain_exchange.h"
 #include "auth/sasl/scram_exchange.h"
+#include "server/config/old_settings.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/request/client_proof.h"
 #include "server/request/login/issuer_keys.h"
@@ -224,7 +225,8 @@ std::unique_ptr<auth::SaslExchange> begin_exchange(Services& services, Session& 
   const auto scram = auth::parse_scram_mechanism(mechanism);
   CHECK(scram);  // The configuration enables no other mechanism.
   return std::make_unique<auth::ScramExchange>(*scram, scram_lookup(services, session, *scram),
-                                               auth::ScramExchange::fresh_nonce());
+                                               auth::ScramExchange::fresh_nonce(),
+                                               services.config.value(kOldClientsKey) == "true");
 }
 
 Task<void> fail_authentication(Session& session, std::string reason) {
@@ -253,6 +255,8 @@ Task<SaslOutcome> authenticate(Services& services, Session& session, ByteView to
 
   const auth::Principal principal{"User", session.sasl->exchange().identity().authorization_id};
   const bool has_raw_tokens = session.sasl->expects_raw_token();
+  const auto* const scram = dynamic_cast<const auth::ScramExchange*>(&session.sasl->exchange());
+  outcome.has_repeated_nonce = scram != nullptr && scram->has_repeated_nonce();
   const auto lifetime = session.sasl->complete(principal, services.clock);
   if (!lifetime) {
     const auth::Principal& before = *session.sasl->principal();

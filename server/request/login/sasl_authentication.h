@@ -26,6 +26,7 @@ struct SaslOutcome {
   std::string bytes;          // The response token for the client.
   bool has_token = true;      // False: a client that sends raw tokens expects no response.
   std::int64_t session_lifetime_ms = 0;
+  bool has_repeated_nonce = false;  // The client has logged in with the SCRAM of librdkafka before 2.6.1.
 };
 
 // Evaluates the client's token.  On success the session belongs to the principal from then on.  On failure the session

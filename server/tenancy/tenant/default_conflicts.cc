@@ -1,10 +1,10 @@
 #include "server/tenancy/tenant/default_conflicts.h"
 
-#include <charconv>
 #include <utility>
 
 #include "server/config/config_text.h"
 #include "server/config/key_table.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::server {
 namespace {
@@ -34,12 +34,7 @@ class ConflictResolver {
   }
 
   // The controller rejects a value that is no number.
-  std::int64_t number(Key key) const {
-    std::int64_t parsed = 0;
-    const std::string_view value = text(key);
-    std::from_chars(value.begin(), value.end(), parsed);
-    return parsed;
-  }
+  std::int64_t number(Key key) const { return parse_java_integer<std::int64_t>(text(key)).value_or(0); }
 
   bool is_tiered() const { return to_lower(text("remote.storage.enable")) == "true"; }
 

@@ -89,7 +89,8 @@ MaybeTopicRefusal check_topic_settings(const TenantSettings& settings, const Inh
   for (const SettingChange& change : changes) {
     if (auto why = forbidden_topic_setting(change.key, change.value)) return TopicRefusal{std::move(*why)};
     if (!settings.topic_policy) continue;
-    if (is_compacted && change.key == "remote.storage.enable" && change.value == "false") continue;
+    if (is_compacted && change.key == "remote.storage.enable" && to_lower(trim(change.value.value_or(""))) == "false")
+      continue;
     auto refusal = change.edits_list() ? settings.topic_policy->check_list_edit(change.key)
                                        : settings.topic_policy->check(change.key, change.value, inherited);
     if (refusal) return refusal;

@@ -64,6 +64,25 @@ export async function overviewScreen(view) {
   return [heading("Overview", !session.tenant && muted("Traffic of all brokers, and latency of the slowest")), summary, troubles, clusterCharts(view), problems];
 }
 
+// The card stays hidden if there are none, or if the user may not list them.
+function oldClientsCard(view) {
+  const rows = table([
+    { title: "Client id", value: (row) => row.client_id, format: format.text },
+    { title: "Tenant", value: (row) => row.tenant, format: format.text },
+    { title: "User", value: (row) => row.user, format: format.text },
+    { title: "Host", value: (row) => row.host },
+    { title: "API", value: (row) => row.api },
+    numberColumn("Version", "version"),
+    numberColumn("Idle seconds", "idle_seconds"),
+  ], []);
+  const oldClients = Object.assign(card("Clients that Kafka 4 would reject", rows), { hidden: true });
+  get(view, ["old-clients"]).then((response) => {
+    rows.update(response.clients);
+    oldClients.hidden = response.clients.length === 0;
+  }, () => {});
+  return oldClients;
+}
+
 export async function brokersScreen(view, id) {
   if (id !== undefined) return [heading(`Broker ${id}`), await configsCard(view, "brokers", id)];
   const cluster = await get(view, ["cluster"]);
@@ -82,6 +101,7 @@ export async function brokersScreen(view, id) {
       numberColumn("Level", "level"),
       { title: "Supported", value: (feature) => `${format.text(feature.supported_min)} to ${format.text(feature.supported_max)}`, class: "number" },
     ], cluster.features)),
+    oldClientsCard(view),
   ];
 }
 

@@ -7,6 +7,7 @@
 #include "server/broker/links/source/link_names.h"
 #include "server/broker/tenants/tenant_store.h"
 #include "server/config/config_text.h"
+#include "server/config/old_settings.h"
 #include "server/metadata/topic_rules.h"
 #include "server/request/services.h"
 #include "server/tenancy/tenant/topic_id_cipher.h"
@@ -17,6 +18,12 @@ namespace {
 constexpr std::size_t kProofFindingsMax = 10'000;
 
 std::string used_id(const Uuid& id) { return std::string("@").append(id.to_string()); }
+
+NodeId find_strict_broker(const MetadataImage& image) {
+  for (const auto& [id, broker] : image.cluster.brokers())
+    if (!broker->features.contains(kOldClientsFeature)) return id;
+  return kNoNode;
+}
 
 class ClientProof {
  public:
@@ -52,6 +59,16 @@ class ClientProof {
     if (const auto copy = copies_.find(use.name); copy != copies_.end())
       return check_permission(proxy, use, use.kind == UseKind::read ? kRead : kWrite, {TOPIC, copy->second});
     if (!is_never_copied(at_source)) other_topics_.insert(use.name);
+  }
+
+  // `strict_broker` is one of this cluster that rejects old clients, or kNoNode.
+  void check_old_client(const std::string& client, NodeId strict_broker) {
+    if (strict_broker == kNoNode)
+      return report(LinkSeverity::note, "old-client", client, "Kafka 4 would reject this client. Muir serves it.");
+    report(LinkSeverity::error, "old-client", client,
+           fmt::format("Broker {} would reject the old client {}. Upgrade the client, or give all brokers a release "
+                       "of Muir with {}=true.",
+                       strict_broker.value, client, kOldClientsKey));
   }
 
   // A topic without a copy may also have been deleted or created a moment ago.
@@ -183,7 +200,9 @@ Task<LinkResult<LinkFindings>> prove_clients(LinkContext& context, SourceCluster
   const auto tenant = find_link_tenant(context, source.settings());
   if (!tenant) co_return tenant.error();
   ClientProof proof(context, facts, *names, tenant->get());
+  const NodeId strict_broker = find_strict_broker(*context.image());
   for (const ProxyPoll* const proxy : facts.proxies.reports(facts.link)) {
+    for (const std::string& client : proxy->old_clients) proof.check_old_client(client, strict_broker);
     if (!proxy->uses) continue;
     for (const ClientUse& use : *proxy->uses) proof.check(*proxy, use);
   }

@@ -15,9 +15,15 @@ using CommandDecision = LinkResult<std::optional<LinkChange>>;
 
 constexpr std::int64_t kWatchMsMax = 24LL * 3600 * 1000;
 constexpr std::int64_t kHoldMsMax = 3600LL * 1000;
-constexpr std::string_view kAcceptableFindings[] = {
-    "broker-setting",    "denied", "direct-member",     "direct-writer",
-    "group-left-behind", "login",  "topic-left-behind", "transactional-id-left-behind"};
+constexpr std::string_view kAcceptableFindings[] = {"broker-setting",
+                                                    "denied",
+                                                    "direct-member",
+                                                    "direct-writer",
+                                                    "group-left-behind",
+                                                    "login",
+                                                    "old-client",
+                                                    "topic-left-behind",
+                                                    "transactional-id-left-behind"};
 
 CommandDecision decide_alter(const LinkRecord& link, const boost::json::value& body) {
   const auto wanted = from_link_json<LinkDefinition>(body);

@@ -63,10 +63,6 @@ std::vector<LinkFinding> ProxyRoster::findings(const LinkRecord& link) const {
           {LinkSeverity::warning, "clients-unchecked", id,
            "This proxy is of an earlier release, or has too many clients, so not all of them are checked."});
     }
-    for (const std::string& client : heard.report.old_clients) {
-      findings.push_back({LinkSeverity::warning, "old-client", client,
-                          "This client uses an API version that Kafka 4 has removed. Upgrade it before the switch."});
-    }
   }
   return findings;
 }

@@ -1,7 +1,6 @@
 #include "server/broker/links/mirror/copy_settings.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "server/config/client_keys.h"
 #include "server/config/config_text.h"
@@ -9,7 +8,9 @@
 #include "server/config/key_table.h"
 #include "server/config/schema_keys.h"
 #include "server/config/topic_config.h"
+#include "server/config/topic_values.h"
 #include "server/tenancy/tenant/topic_rules.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::server {
 namespace {
@@ -23,24 +24,13 @@ constexpr const char* kKeptAtLeast[] = {"max.message.bytes", "message.timestamp.
                                         "message.timestamp.before.max.ms", "min.insync.replicas"};
 constexpr const char* kOldTimestampKey = "message.timestamp.difference.max.ms";
 
-std::int64_t setting_number(std::string_view text) {
-  std::int64_t number = 0;
-  text = trim(text);
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
-}
+std::int64_t setting_number(std::string_view text) { return parse_java_integer<std::int64_t>(trim(text)).value_or(0); }
 
 // Returns the value as this cluster prints it, or nothing if the key or the value is not valid here.
 std::optional<std::string> usable_setting(std::string_view name, std::string_view text) {
-  const ConfigKey* const key = find_topic_key(name);
-  if (key == nullptr) return std::nullopt;
-  // Kafka 4 has raised the minimum.
-  if (name == "segment.bytes" && static_cast<double>(setting_number(text)) < key->rule.min)
-    return std::to_string(static_cast<std::int64_t>(key->rule.min));
   // Older brokers show log.retention.hours=-1 in milliseconds.
   if (name == "retention.ms" && setting_number(text) < 0) return "-1";
-  const auto value = parse_value(*key, text);
-  return value ? to_text(*value) : std::nullopt;
+  return own_topic_value(name, {{std::string(name), std::string(text)}});
 }
 
 bool is_about_tiering(const ConfigMap::value_type& setting) {
