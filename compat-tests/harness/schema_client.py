@@ -105,9 +105,10 @@ class Client:
 
     @functools.cached_property
     def advertised(self) -> dict[str, range]:
+        """Leaves out the versions that Kafka 4 has removed, which the schemas lack."""
         names = {api.key: name for name, api in APIS.items()}
         rows = self._exchange(APIS["ApiVersions"], 0, {}).response.api_keys
-        return {names[row.api_key]: range(row.min_version, row.max_version + 1) for row in rows}
+        return {names[row.api_key]: range(max(row.min_version, APIS[names[row.api_key]].versions.start), row.max_version + 1) for row in rows}
 
     def frame(self, name: str, version: int, /, **request: Any) -> bytes:
         """Returns a request with its header and a new correlation id."""

@@ -61,12 +61,13 @@ class Scram:
     def first(self):
         return (self.gs2_header + self.bare).encode()
 
-    def final(self, server_first):
+    def final(self, server_first, repeats=""):
+        """`repeats` stands before the nonce, as the client's own one does in librdkafka before 2.6.1."""
         text = server_first.decode()
         nonce, salt, iterations = (part[2:] for part in text.split(","))
         salted = hashlib.pbkdf2_hmac(self.digest, self.password.encode(), base64.b64decode(salt), int(iterations))
         client_key = hmac.digest(salted, b"Client Key", self.digest)
-        without_proof = f"c={base64.b64encode(self.gs2_header.encode()).decode()},r={nonce}"
+        without_proof = f"c={base64.b64encode(self.gs2_header.encode()).decode()},r={repeats}{nonce}"
         message = f"{self.bare},{text},{without_proof}".encode()
         signature = hmac.digest(hashlib.new(self.digest, client_key).digest(), message, self.digest)
         proof = bytes(a ^ b for a, b in zip(client_key, signature))

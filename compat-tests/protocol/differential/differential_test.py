@@ -25,6 +25,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 TRACES_AT_ONCE = 3
 # Small bounds, so that a trace can meet them.
 SETTINGS = {
+    "muir.old.clients.enable": "false",
     "log.retention.ms": "-1",  # The records of traces have timestamps of long ago.
     "offsets.topic.num.partitions": "2",
     "group.initial.rebalance.delay.ms": "300",

@@ -15,6 +15,10 @@ from typing import NamedTuple
 from harness.confinement import Group
 from harness.schema_client import Client, call_once, errors_in
 from harness.tenants.belongings import fetch, offsets, produce
+from protocol.old_versions.compressors import GZIP
+from protocol.old_versions.messages import decoded, frame
+from protocol.old_versions.records import message, message_set
+from protocol.old_versions.session import Session, produce_request, wanted
 from tenants.state.greedy_requests import GreedyRequests
 from tenants.state.state_host import MIB, TOPIC, StateHost, prepare_topic
 
@@ -142,6 +146,26 @@ def run_greedy(host: StateHost, apis: list[str], is_full: bool) -> Iterator[str]
         yield from exhaust(host, client, requests, 200 if is_full else 20)
 
 
+def run_old_versions(host: StateHost, is_full: bool) -> Iterator[str]:
+    """Writes and reads a compressed batch of 4 MiB in old formats, with a new and long client id in each request."""
+    host.next_tenant(*COMMON).close()
+    with Session(host.addresses["ONE"]) as session:
+        session.append(TOPIC, message_set(1, GZIP, [bytes(4096)] * 1000), version=2)
+
+        def repeat(numbers: range) -> Resources:
+            for number in numbers:
+                for api, version, request in (("Produce", 0, produce_request(TOPIC, message(0, b"a"))),
+                                              ("Fetch", number % 4, {"topics": [wanted(TOPIC, limit=100_000 * (number % 50 == 0))]})):
+                    named = frame(api, version, **request).replace(b"\0\3old", (30_000).to_bytes(2) + b"%030000d" % number, 1)
+                    assert not errors_in(decoded(api, version, session.connection.call(named)))
+            return measure(host)
+
+        count = 5000 if is_full else 300
+        full, end = repeat(range(count)), repeat(range(count, 2 * count))
+    if end.since(full).memory > NOISE.memory:
+        yield f"old versions: memory grew by {end.since(full).memory}"
+
+
 @contextlib.contextmanager
 def run_confined(host: StateHost) -> Iterator[None]:
     """Runs the broker in a control group with MEMORY_BYTES.  Without one, only its peak memory is checked."""
@@ -176,6 +200,7 @@ def main() -> int:
             disturbed = pool.submit(run_neighbour, neighbour, stop)
             try:
                 faults = list(run_greedy(host, given.apis, given.full))
+                faults += [] if given.apis else run_old_versions(host, given.full)
             finally:
                 stop.set()
             peak = memory_of(host, "VmHWM")

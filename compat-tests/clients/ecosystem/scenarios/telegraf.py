@@ -42,7 +42,7 @@ READER = """\
 brokers = {brokers}
 topics = ["{topic}"]
 consumer_group = "{group}"
-kafka_version = "4.0.0"  # The default sends Fetch v3, which Apache Kafka 4 has removed.
+kafka_version = "4.0.0"  # The default sends Fetch v3, which cannot read zstd.
 data_format = "influx"
 [[outputs.file]]
 files = ["read.txt"]

@@ -210,6 +210,7 @@ final class Node {
             p.putIfAbsent("share.coordinator.state.topic.min.isr", "1");
             p.putIfAbsent("share.coordinator.state.topic.num.partitions", "1");
         }
+        p.put("muir.old.clients.enable", "false"); // The tests expect what Kafka 4 rejects
         p.put("process.roles", broker && controller ? "broker,controller" : broker ? "broker" : "controller");
         if (!split(p.getProperty("controller.quorum.voters")).isEmpty())
             p.put("controller.quorum.voters",
