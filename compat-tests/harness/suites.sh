@@ -26,6 +26,8 @@ suite faults 'one node under faults, for an hour or two' compat-tests/faults/nod
 suite cluster 'clusters under faults, for an hour (as root)' 'compat-tests/faults/cluster/run-long "$@"'
 suite links 'links that take over clusters while their clients run' 'compat-tests/operations/links/run-long "$@"'
 suite groups 'up to 50 real members of each type of group' 'compat-tests/clients/groups/run-rows "$@"'
+suite old-clients 'old releases of real clients, also inside a tenant and through a switch' \
+  'compat-tests/clients/old/old_clients_suite.py "$@"'
 suite migration 'the replacement of a Kafka cluster under load, and the way back' 'compat-tests/operations/migration/run-long "$@"'
 suite tiered 'tiered storage beside Apache Kafka, on real stores and under faults' 'compat-tests/storage/tiering/run-long "$@"'
 suite released 'the last release beside this tree, and its upgrade in place' 'compat-tests/operations/upgrade/from_release_test.py "$@"'
