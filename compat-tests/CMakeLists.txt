@@ -60,6 +60,7 @@ muir_compat_test(java-groups 300 ${BROKER} run --set group.initial.rebalance.del
 muir_compat_test(java-acls 180 ${BROKER} run --set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
                  --set super.users=User:ANONYMOUS -- ${JAVA} -J-Dlog.level=off muir.compat.AclTools)
 muir_compat_test(kcat 120 ${BROKER} run -- ${CMAKE_CURRENT_SOURCE_DIR}/clients/kcat-test)
+muir_compat_test(old-client-releases 600 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/clients/old/short_test.py)
 
 pkg_check_modules(RDKAFKA REQUIRED IMPORTED_TARGET rdkafka++ rdkafka)
 add_executable(librdkafka_test clients/rdkafka_cluster.cc clients/rdkafka_admin_call.cc clients/rdkafka_admin.cc
@@ -247,6 +248,10 @@ add_executable(trace_recorder protocol/differential/recorder_main.cc)
 target_link_libraries(trace_recorder PRIVATE differential Threads::Threads)
 muir_compat_test(differential 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/differential/differential_test.py
                  $<TARGET_FILE:trace_player>)
+# The versions that Kafka 4 has removed: against Apache Kafka 3.9, and together with Muir's own features.
+foreach(name differential features operator)
+  muir_compat_test(old-versions/${name} 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/old_versions/${name}_test.py)
+endforeach()
 
 muir_compat_test(quotas 300 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/protocol/quota/quota_test.py)
 muir_compat_test(plugins/static-quota 400 ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/plugins/quotas/static_quota_test.py)

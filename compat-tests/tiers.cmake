@@ -7,7 +7,7 @@
 set(TESTS_first
     librdkafka kcat "java-.*" transactions/java share-delivery streams-groups golden drift config-keys every-version
     negotiation bad-input tls logins produce-consume released-directories "cluster/(followers|health)" proxy/forwarding
-    tenants/one_broker isolation/attempts/broker tiering/one-node links/clients console-api)
+    tenants/one_broker isolation/attempts/broker tiering/one-node links/clients console-api old-client-releases)
 
 # Only `./dev test rare` runs these, before a release: deliberate bugs, the programs of others, benchmarks, and long
 # variants of tests that CI runs.  It also runs the unit tests that CI runs only under the sanitizers.
@@ -25,12 +25,12 @@ set(TESTS_undisturbed attacks quotas)
 set(TESTS_one_processor
     links/kafka_clients
     "tiering/(both-ways|memory)"
-    "settings/.*-kafka" opa-matrix
+    "settings/.*-kafka" opa-matrix old-versions/differential
     acl adoption bench-short-forms cli "cluster/(disk_faults|growth|recovery)" compaction delegation-tokens differential
     "directory-swap.*" "ecosystem.*" "groups/(churn|tools)" "java-.*" key-stores large-requests logins "migrate-check/.*"
     "migration/(levels|quorums)" "mutants/.*" offsets-compaction old-clients old-formats proxy-acl-matrix readme
     released-directories scram-users testcontainers "simulation.*" streams-groups "suites/.*" tls "transactions.*" upgrade
-    proxy/old-cluster tenants/state/greedy)
+    proxy/old-cluster old-client-releases tenants/state/greedy)
 
 # These run a cluster under load and several JVMs at once.
 set(TESTS_two_processors "cluster/(roles|tools)")

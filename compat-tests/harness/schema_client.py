@@ -108,7 +108,8 @@ class Client:
         """Leaves out the versions that Kafka 4 has removed, which the schemas lack."""
         names = {api.key: name for name, api in APIS.items()}
         rows = self._exchange(APIS["ApiVersions"], 0, {}).response.api_keys
-        return {names[row.api_key]: range(max(row.min_version, APIS[names[row.api_key]].versions.start), row.max_version + 1) for row in rows}
+        named = {names[row.api_key]: row for row in rows}
+        return {name: range(max(row.min_version, APIS[name].versions.start), row.max_version + 1) for name, row in named.items()}
 
     def frame(self, name: str, version: int, /, **request: Any) -> bytes:
         """Returns a request with its header and a new correlation id."""

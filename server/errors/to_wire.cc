@@ -150,6 +150,17 @@ wire::ErrorCode move_to_wire(const Error& error) {
   return code == ErrorCode::NOT_LEADER_OR_FOLLOWER ? ErrorCode::REPLICA_NOT_AVAILABLE : code;
 }
 
+wire::ErrorCode up_conversion_to_wire(const Error& error) {
+  using enum wire::RecordErrc;
+  if (error == decompressed_too_large) return ErrorCode::MESSAGE_TOO_LARGE;
+  const bool is_corrupt = error == crc_mismatch || error == batch_too_small || error == unknown_magic;
+  return is_corrupt ? ErrorCode::CORRUPT_MESSAGE : ErrorCode::INVALID_RECORD;
+}
+
+wire::ErrorCode down_conversion_to_wire(const Error& error) {
+  return error == wire::RecordErrc::unknown_compression ? ErrorCode::UNSUPPORTED_COMPRESSION_TYPE : to_wire(error);
+}
+
 wire::ErrorCode coordinator_to_wire(const Error& error) { return as_coordinator_error(to_wire(error)); }
 
 wire::ErrorCode as_coordinator_error(ErrorCode code) {

@@ -13,6 +13,10 @@ wire::ErrorCode to_wire(const Error& error);
 // word of its own for one that is not here.
 wire::ErrorCode move_to_wire(const Error& error);
 
+// The same for the messages of an old producer, and for batches that cannot be converted for an old consumer.
+wire::ErrorCode up_conversion_to_wire(const Error& error);
+wire::ErrorCode down_conversion_to_wire(const Error& error);
+
 // The same for a coordinator that could not write to its log: what a client of the coordinator understands.
 wire::ErrorCode coordinator_to_wire(const Error& error);
 wire::ErrorCode as_coordinator_error(wire::ErrorCode code);

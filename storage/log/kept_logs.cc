@@ -29,8 +29,6 @@ std::string kept_file(const std::string& directory, std::string_view name) {
 bool is_at_end(std::istringstream& text) { return text.eof() || (text >> std::ws).eof(); }
 
 Task<Result<void>> copy_file_head(Disk& disk, FilePtr from, std::uint64_t size, std::string path) {
-  const auto before = co_await disk.status(path);
-  if (before && *before && (*before)->size_bytes == size) co_return ok();
   const std::string temporary = path + std::string(kDeletedSuffix);
   const auto to = co_await disk.open(temporary, OpenMode::replace);
   if (!to) co_return to.error();
@@ -257,7 +255,8 @@ Task<std::size_t> SegmentKeeper::prepare(std::size_t count) {
   if (expired > 0) mark->start = std::max(mark->start, from);
   mark->knows_start |= expired > 0;
   auto done = co_await continue_at(path_, *mark, from);
-  if (const Offset end = log_.segments[count]->base_offset(); mark->end < end) {
+  // A segment that replaces its own head may have been compacted since.
+  if (const Offset end = log_.segments[count]->base_offset(); first < count || mark->end < end) {
     mark->end = end;
     mark->last_batch = co_await position_of_last_batch(*log_.segments[count - 1], end);
   }
@@ -297,10 +296,16 @@ Task<Result<void>> SegmentKeeper::copy_head(const std::string& path, KeptMark& m
     const auto file = co_await segment->file();
     if (!file) co_return file.error();
     const std::uint64_t size = *last ? (*last)->end_position() : segment->size_bytes();
-    done = co_await copy_file_head(log_.disk, *file, size,
-                                   kept_file(path, offset_file_name(segment->base_offset(), kLogSuffix)));
-    if (done) mark.end = *last ? (*last)->header.last_offset() + 1 : std::min(start, log_.end_offset_of(i));
-    if (done) mark.last_batch = *last ? std::int64_t{(*last)->position} : -1;
+    const Offset end = *last ? (*last)->header.last_offset() + 1 : std::min(start, log_.end_offset_of(i));
+    const std::int64_t last_batch = *last ? std::int64_t{(*last)->position} : -1;
+    const std::string head = kept_file(path, offset_file_name(segment->base_offset(), kLogSuffix));
+    const auto before = co_await log_.disk.status(head);
+    const bool has_same_size = before && *before && (*before)->size_bytes == size;
+    // The size alone does not tell, because compaction moves the batches.
+    if (!has_same_size || mark.end != end || mark.last_batch != last_batch)
+      done = co_await copy_file_head(log_.disk, *file, size, head);
+    if (done) mark.end = end;
+    if (done) mark.last_batch = last_batch;
     mark.largest_timestamp = std::max(mark.largest_timestamp, segment->largest_timestamp());
   }
   co_return done;

@@ -4,11 +4,11 @@ import pathlib
 from typing import Any
 
 from harness.schema_messages import APIS
-from protocol.old_versions.compressors import NONE, ZSTD
+from harness.old_versions.compressors import NONE, ZSTD
 from protocol.old_versions.fetch_cases import fetch
 from protocol.old_versions.offset_cases import committed, listed
-from protocol.old_versions.records import message, message_set, with_wrong_crc
-from protocol.old_versions.session import LATEST, TOPIC, Session, new_topic, produce_request, wanted
+from harness.old_versions.records import message, message_set, with_wrong_crc
+from harness.old_versions.session import LATEST, TOPIC, Session, new_topic, produce_request, wanted
 
 ANY, GROUP, BROKER, CLUSTER = 1, 3, 4, 4  # Types of resources.
 LITERAL, PREFIXED = 3, 4

@@ -17,8 +17,8 @@ from typing import Any
 from harness.differential.comparing import fields_that_differ, shown
 from harness.security.sasl_broker import SaslBroker
 from protocol.old_versions import admin_cases, fetch_cases, offset_cases, produce_cases
-from protocol.old_versions.messages import OLD_VERSIONS
-from protocol.old_versions.session import Session
+from harness.old_versions.messages import OLD_VERSIONS
+from harness.old_versions.session import Session
 
 Case = Callable[[Session], None]
 Transcript = dict[str, Any]
@@ -47,6 +47,13 @@ DEVIATIONS = [
     Deviation("Fetch v.: the limit ends (in|after) the marker", r".*\.records\[0\]", r"\(nothing\)", "@6 .*"),
     # Muir accepts this setting and drops it.
     Deviation("Fetch v.: message.downconversion.enable=false", ".*", r"UNSUPPORTED_VERSION|-1|\(nothing\)", "NONE|1|@0 .*"),
+    # Muir accepts these, and Kafka rejects them.
+    Deviation("Produce .*: format 1, (wrapper: the offset -?1|.*, the time is -2)", ".*",
+              r"INVALID_RECORD|UNKNOWN_SERVER_ERROR|-1|\(nothing\)", r"NONE|0|now|\{'codec'.*"),
+    Deviation("Fetch v.: the replica id of an unknown broker", ".*", r"NOT_LEADER_OR_FOLLOWER|-1|\(nothing\)", "NONE|2|@1 .*"),
+    # Both reject these, but Muir has found another reason first.
+    Deviation("Produce .*, a message of 1001 bytes with a wrong CRC", r".*\.error_code", "MESSAGE_TOO_LARGE", "CORRUPT_MESSAGE"),
+    Deviation("Offset(Commit|Fetch) v0: denied.*", r".*\.error_code", "(GROUP|TOPIC)_AUTHORIZATION_FAILED", "UNSUPPORTED_VERSION"),
     # Only brokers have sent the removed versions of these.
     Deviation("ApiVersions v.: the minimum of OffsetForLeaderEpoch", "", "0", "2"),
     Deviation("ApiVersions v.: the minimum of WriteTxnMarkers", "", "0", "1"),

@@ -18,11 +18,11 @@ from harness.schema_client import errors_in
 from harness.schema_messages import APIS
 from harness.tenants.hosting import Host
 from protocol.old_versions.admin_cases import ANY, SETTINGS_OF_KAFKA_3, acl, acl_filter
-from protocol.old_versions.compressors import LZ4, NONE, OLD_CODECS, lz4_frame
-from protocol.old_versions.messages import OLD_VERSIONS, frame
+from harness.old_versions.compressors import LZ4, NONE, OLD_CODECS, lz4_frame
+from harness.old_versions.messages import OLD_VERSIONS, frame
 from protocol.old_versions.offset_cases import committed, listed
-from protocol.old_versions.records import TIME, Record, batch_around, message, message_set
-from protocol.old_versions.session import EARLIEST, FETCH, LATEST, TOPIC, Session, new_topic, produce_request, wanted
+from harness.old_versions.records import TIME, Record, batch_around, message, message_set
+from harness.old_versions.session import EARLIEST, FETCH, LATEST, TOPIC, Session, new_topic, produce_request, wanted
 
 MIB = 1 << 20
 PARTITIONS = 4  # More than there are shards.

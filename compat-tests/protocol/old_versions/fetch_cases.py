@@ -7,10 +7,10 @@ response reads one batch, or batches that shrink.  The other steps note all that
 from typing import Any
 
 from harness.polling import eventually
-from protocol.old_versions.compressors import CODEC_NAMES, GZIP, NONE, OLD_CODECS, ZSTD
-from protocol.old_versions.messages import decoded, frame
-from protocol.old_versions.records import TIME, TRANSACTIONAL, batch, message_set
-from protocol.old_versions.session import FETCH, Session, new_topic, shown_record, wanted
+from harness.old_versions.compressors import CODEC_NAMES, GZIP, NONE, OLD_CODECS, ZSTD
+from harness.old_versions.messages import decoded, frame
+from harness.old_versions.records import TIME, TRANSACTIONAL, batch, message_set
+from harness.old_versions.session import FETCH, Session, new_topic, shown_record, wanted
 
 VERSIONS = range(4)
 PAIRS = [(b"key", b"a"), (None, b"b"), (b"", None), (b"last", b"")]

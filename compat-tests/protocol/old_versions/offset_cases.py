@@ -7,8 +7,8 @@ from typing import Any
 
 from harness.polling import eventually
 from protocol.old_versions.fetch_cases import transact
-from protocol.old_versions.records import TIME, batch
-from protocol.old_versions.session import EARLIEST, LATEST, Session, new_topic
+from harness.old_versions.records import TIME, batch
+from harness.old_versions.session import EARLIEST, LATEST, Session, new_topic
 
 FUTURE = 1 << 60
 

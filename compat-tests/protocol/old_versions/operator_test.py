@@ -18,8 +18,8 @@ from harness.polling import eventually
 from harness.schema_client import errors_in
 from harness.security.raw_login import Scram, authenticate, handshake
 from harness.tenants.hosting import Host
-from protocol.old_versions.records import message
-from protocol.old_versions.session import TOPIC, Session, new_topic, produce_request
+from harness.old_versions.records import message
+from harness.old_versions.session import TOPIC, Session, new_topic, produce_request
 
 STRICT = {"muir.old.clients.enable": "false"}
 MECHANISM = "SCRAM-SHA-256"

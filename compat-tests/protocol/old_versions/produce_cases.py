@@ -4,11 +4,11 @@ import struct
 from collections.abc import Iterator
 from typing import Any
 
-from protocol.old_versions.compressors import CODEC_NAMES, GZIP, LZ4, NONE, OLD_CODECS, SNAPPY, ZSTD, compress, snappy_block
-from protocol.old_versions.messages import frame
-from protocol.old_versions.records import (CONTROL, LOG_APPEND_TIME, TIME, TRANSACTIONAL, batch, batches_in, entry, message, message_set,
+from harness.old_versions.compressors import CODEC_NAMES, GZIP, LZ4, NONE, OLD_CODECS, SNAPPY, ZSTD, compress, snappy_block
+from harness.old_versions.messages import frame
+from harness.old_versions.records import (CONTROL, LOG_APPEND_TIME, TIME, TRANSACTIONAL, batch, batches_in, entry, message, message_set,
                                            messages, with_wrong_crc, wrapper)
-from protocol.old_versions.session import CLOSED, FETCH, Session, new_topic, produce_request, shown_record, shown_time, wanted
+from harness.old_versions.session import CLOSED, FETCH, Session, new_topic, produce_request, shown_record, shown_time, wanted
 
 VALUES = [b"a", b"b", b"c"]
 DAY_MS = 86_400_000

@@ -15,10 +15,10 @@ from typing import NamedTuple
 from harness.confinement import Group
 from harness.schema_client import Client, call_once, errors_in
 from harness.tenants.belongings import fetch, offsets, produce
-from protocol.old_versions.compressors import GZIP
-from protocol.old_versions.messages import decoded, frame
-from protocol.old_versions.records import message, message_set
-from protocol.old_versions.session import Session, produce_request, wanted
+from harness.old_versions.compressors import GZIP
+from harness.old_versions.messages import decoded, frame
+from harness.old_versions.records import message, message_set
+from harness.old_versions.session import Session, produce_request, wanted
 from tenants.state.greedy_requests import GreedyRequests
 from tenants.state.state_host import MIB, TOPIC, StateHost, prepare_topic
 

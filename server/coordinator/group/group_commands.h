@@ -24,6 +24,7 @@ struct CommitCommand {
     std::int64_t offset = 0;
     std::int32_t leader_epoch = -1;
     std::string metadata;
+    std::optional<std::int64_t> commit_time_ms{};  // Sent in version 1.
   };
   struct Topic {
     std::string name;

@@ -87,7 +87,7 @@ PartitionCodes GroupMachine::commit_offsets(const CommitCommand& command, Moment
       value.offset = partition.offset;
       value.leader_epoch = partition.leader_epoch;
       value.metadata = partition.metadata;
-      value.commit_timestamp = now.wall_ms;
+      value.commit_timestamp = partition.commit_time_ms.value_or(now.wall_ms);
       if (command.retention_ms) value.expire_timestamp = wrapping_add(now.wall_ms, *command.retention_ms);
       value.topic_id = topic.id;
       deleted_topics_.save(offsets_, command.group_id, topic.name, partition.index, effects);

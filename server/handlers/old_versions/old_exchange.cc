@@ -41,7 +41,9 @@ Task<Result<>> OldExchange::read_current(EncodedResponse current, void* response
   const ByteView bytes = current.writer.bytes();
   response_.clear();
   response_.reserve(current.writer.size());
-  std::size_t copied = sizeof(ctx.correlation_id);  // No such version has tagged fields in its header.
+  const auto header = ctx.begin_response();
+  if (!header) co_return header.error();
+  std::size_t copied = header->writer.size();
   for (const wire::Writer::External& external : current.writer.externals()) {
     const ByteView before = bytes.subspan(copied, external.position - copied);
     response_.insert(response_.end(), before.begin(), before.end());
@@ -73,6 +75,7 @@ Task<Result<>> OldExchange::call_current(const void* request, void* response) {
 }
 
 Task<Result<EncodedResponse>> OldExchange::encode(const void* response) {
+  ctx.api_version = version;
   auto result = ctx.begin_response();
   if (!result) co_return result;
   Result<> encoded = ok();

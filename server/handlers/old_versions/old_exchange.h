@@ -9,7 +9,7 @@
 
 namespace muir::server {
 
-// One request in a removed version.  Its context has the oldest current version meanwhile.  All messages have the
+// One request in a removed version.  Its context has a current version until encode().  All messages have the
 // types of the request's API.  Owner: the context, which keeps it alive.
 class OldExchange {
  public:

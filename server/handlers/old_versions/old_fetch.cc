@@ -2,11 +2,13 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <random>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "server/config/topic_values.h"
+#include "server/errors/to_wire.h"
 #include "server/handlers/old_versions/old_exchange.h"
 #include "server/metadata/metadata_image.h"
 #include "server/request/large_request.h"
@@ -16,7 +18,6 @@
 #include "server/tenancy/quota/tenant_scheduler.h"
 #include "server/tenancy/tenant/tenant.h"
 #include "storage/log/append_queue.h"
-#include "wire/record/errc.h"
 #include "wire/record/legacy_conversion.h"
 #include "wire/schema/fetch_request.h"
 #include "wire/schema/fetch_response.h"
@@ -33,7 +34,7 @@ constexpr int kReadsMax = 16;
 // Owner: one shard.
 struct OldFetches {
   std::map<std::string, storage::AppendQueue> conversions;  // Each tenant has the memory of one at a time.
-  std::size_t count = 0;
+  std::minstd_rand random{1};
 };
 
 struct WantedPartition {
@@ -87,7 +88,7 @@ class OldFetch {
   Task<Result<>> read(wire::FetchRequest& request) {
     OldFetches& shard = Shard::current()->local<OldFetches>();
     // Clients without a limit of the response do not rotate their partitions, so the last ones would starve.
-    const std::size_t first = exchange_.version < kFirstVersionWithoutHardLimit ? shard.count++ : 0;
+    const std::size_t first = exchange_.version < kFirstVersionWithoutHardLimit ? shard.random() : 0;
     request.topics.clear();
     for (std::size_t i = 0; i < wanted_.size(); ++i) {
       const WantedPartition& one = wanted_[(first + i) % wanted_.size()];
@@ -148,9 +149,9 @@ class OldFetch {
     };
     co_await run_for_client(ctx_, work);
     if (!converted) {
-      one.error = converted.error() == wire::RecordErrc::unknown_compression ? ErrorCode::UNSUPPORTED_COMPRESSION_TYPE
-                                                                             : ErrorCode::CORRUPT_MESSAGE;
-      if (converted.error() == wire::RecordErrc::decompressed_too_large) decompressed_bytes_ = decompressed_bytes_max();
+      one.error = down_conversion_to_wire(converted.error());
+      // The work that it has taken is not known.
+      if (one.error != ErrorCode::UNSUPPORTED_COMPRESSION_TYPE) decompressed_bytes_ += decompressed_bytes_max() / 2;
       co_return;
     }
     OldClients::of_process().converted_fetched_records += converted->records;
@@ -172,7 +173,11 @@ class OldFetch {
   }
   bool has_room() const { return bytes_ < kOldFetchBytesMax && decompressed_bytes_ < decompressed_bytes_max(); }
 
-  wire::FetchResponse respond() const {
+  // As in Kafka, the partitions that were not admitted come last.
+  wire::FetchResponse respond() {
+    std::ranges::stable_partition(wanted_, [](const WantedPartition& one) {
+      return one.error != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION && one.error != ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+    });
     wire::FetchResponse response{.throttle_time_ms = throttle_time_ms_};
     for (const WantedPartition& one : wanted_) {
       if (!one.has_result) continue;  // A quota is exceeded.

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/errors/to_wire.h"
 #include "server/handlers/old_versions/old_exchange.h"
 #include "server/handlers/steps/topic_lookup.h"
 #include "server/request/client_names.h"
@@ -23,13 +24,6 @@ using wire::ErrorCode;
 
 // The result for a partition whose records are not passed on.
 using OwnResult = std::optional<ErrorCode>;
-
-ErrorCode error_of_conversion(const Error& error) {
-  using enum wire::RecordErrc;
-  if (error == decompressed_too_large) return ErrorCode::MESSAGE_TOO_LARGE;
-  const bool is_corrupt = error == crc_mismatch || error == batch_too_small || error == unknown_magic;
-  return is_corrupt ? ErrorCode::CORRUPT_MESSAGE : ErrorCode::INVALID_RECORD;
-}
 
 // Stands in for records that are not passed on.  The handler then makes all its other checks, which come first.
 wire::Records corrupt_batch() {
@@ -72,7 +66,7 @@ Task<OwnResult> convert_records(RequestContext& ctx, wire::Records& records, std
     convert();
     if (ctx.budget.is_spent(1 + records.bytes.size() / kBytesPerMicrosecond)) co_await ctx.budget.next();
   }
-  if (!batch) co_return error_of_conversion(batch.error());
+  if (!batch) co_return up_conversion_to_wire(batch.error());
   OldClients::of_process().converted_produced_records +=
       static_cast<std::uint64_t>(wire::BatchView::parse(*batch)->record_count());
   records = wire::Records::of(batches.emplace_back(std::move(*batch)));

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "server/handlers/old_versions/old_exchange.h"
+#include "server/handlers/steps/offset_committer.h"
 #include "server/request/old_clients.h"
 #include "wire/codec/any_message.h"
 #include "wire/schema/describe_configs_response.h"
@@ -60,11 +61,16 @@ bool refuse_offsets_in_zookeeper(wire::AnyMessage& request, wire::AnyMessage& re
   return true;
 }
 
-// The commit time of version 1 has no place in later ones, so the offset gets the present time.  The codec has put an
-// index into the leader epoch for it.
-void drop_commit_times(wire::OffsetCommitRequest& request) {
-  for (auto& topic : request.topics)
-    for (auto& partition : topic.partitions) partition.committed_leader_epoch = -1;
+// Later versions have no commit time, so it goes into a tagged field.
+void pass_commit_times(OldExchange& exchange, wire::OffsetCommitRequest& request) {
+  exchange.ctx.api_version = wire::OffsetCommitRequest::table().flexible_from;
+  for (auto& topic : request.topics) {
+    for (auto& partition : topic.partitions) {
+      const ByteView time = exchange.codec.removed_field(std::exchange(partition.committed_leader_epoch, -1));
+      if (load_big_endian<std::int64_t>(time.data()) != kNoTimestamp)
+        partition.unknown_tagged_fields.add(kCommitTimeTag, time);
+    }
+  }
 }
 
 // The codec writes the source in the place of is_default, which is always false in Kafka 3.9.
@@ -79,7 +85,7 @@ PendingResponse serve_by_codec(OldExchange& exchange, ByteView body) {
   auto done = co_await exchange.decode(body, request.get());
   if (!done) co_return done.error();
   if (exchange.version > 0 || !refuse_offsets_in_zookeeper(request, response)) {
-    if (auto* const commit = request.as<wire::OffsetCommitRequest>()) drop_commit_times(*commit);
+    if (auto* const commit = request.as<wire::OffsetCommitRequest>()) pass_commit_times(exchange, *commit);
     done = co_await exchange.call_current(request.get(), response.get());
     if (!done) co_return done.error();
     if (auto* const configs = response.as<wire::DescribeConfigsResponse>()) clear_sources(*configs);

@@ -12,6 +12,9 @@
 
 namespace muir::server {
 
+// This tagged field of a partition has the commit time of OffsetCommit 1, as an int64.
+inline constexpr std::uint32_t kCommitTimeTag = 10'000;
+
 // The steps that OffsetCommit and TxnOffsetCommit have in common.  Their topics and partitions have the same fields.
 // The response lists topics in the order in which they first get a result.
 // Owner: the handler of one request.
@@ -100,6 +103,9 @@ class OffsetCommitter {
       admitted.partitions.push_back({partition.partition_index, partition.committed_offset,
                                      partition.committed_leader_epoch,
                                      std::string(partition.committed_metadata.value_or(""))});
+      if (const auto time = partition.unknown_tagged_fields.find(kCommitTimeTag);
+          time && time->size() == sizeof(std::int64_t))
+        admitted.partitions.back().commit_time_ms = load_big_endian<std::int64_t>(time->data());
     }
     if (!admitted.partitions.empty()) command_.topics.push_back(std::move(admitted));
   }

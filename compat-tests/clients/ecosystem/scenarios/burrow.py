@@ -2,8 +2,8 @@
 """Burrow reads __consumer_offsets and the ends of the logs, and reports the lag of a group.
 
 BURROW names the program of a release that supports Apache Kafka 4: it must report the right lag for each partition.
-Without it this takes Debian's Burrow 1.2, which sends ListOffsets v0 and cannot decode today's offset records.  That one
-works with neither broker, and must log the same errors for Muir as for Apache Kafka.
+Without it this takes Debian's Burrow 1.2, which sends ListOffsets v0 and cannot decode today's offset records.  Muir
+serves that version, and must cause only the errors of decoding that Apache Kafka causes.
 """
 
 import contextlib
@@ -95,24 +95,26 @@ def check_lag(folder: pathlib.Path) -> str:
     return "the program in BURROW reports the offset and lag of each partition, at total lags of 0, 500 and 120"
 
 
-def errors_with(folder: pathlib.Path, cluster: Cluster) -> set[tuple[object, ...]]:
+def errors_with(folder: pathlib.Path, cluster: Cluster, has_offsets: bool) -> set[tuple[object, ...]]:
     with cluster, burrow("/usr/bin/Burrow", folder, cluster) as (process, _):
         def errors() -> set[tuple[object, ...]]:
             lines = process.log.read_text(errors="replace").splitlines()
             entries = [json.loads(line) for line in lines if line.startswith("{") and line.endswith("}")]
             return {tuple(map(entry.get, LOG_FIELDS)) for entry in entries if entry["msg"] in (NO_OFFSETS, UNDECODED)}
-        wanted = {(NO_OFFSETS, None, None, None, None), (UNDECODED, "metadata", GROUP, None, None),
-                  *((UNDECODED, "offset", GROUP, TOPIC, partition) for partition in range(scenario.PARTITIONS))}
+        wanted = {(UNDECODED, "metadata", GROUP, None, None),
+                  *((UNDECODED, "offset", GROUP, TOPIC, partition) for partition in range(scenario.PARTITIONS)),
+                  *([] if has_offsets else [(NO_OFFSETS, None, None, None, None)])}
         process.wait_for("it logs the known errors", lambda: {error[:5] for error in errors()} >= wanted)
         return errors()
 
 
 def compare_errors(folder: pathlib.Path) -> str:
     scenario.install_packages("burrow")
-    ours, theirs = errors_with(folder, scenario.three_nodes(folder)), errors_with(folder, scenario.one_kafka_node(folder))
+    ours = errors_with(folder, scenario.three_nodes(folder), has_offsets=True)
+    theirs = {error for error in errors_with(folder, scenario.one_kafka_node(folder), has_offsets=False) if error[0] != NO_OFFSETS}
     assert ours == theirs, f"only with Muir: {ours - theirs}; only with Apache Kafka: {theirs - ours}"
     version = step("dpkg-query", "--show", "--showformat=${source:Upstream-Version}", "burrow")
-    return f"Debian's Burrow {version} reports no lag, and logs the same errors as with Apache Kafka"
+    return f"Debian's Burrow {version} reports no lag, and cannot decode offset records, as with Apache Kafka"
 
 
 if __name__ == "__main__":

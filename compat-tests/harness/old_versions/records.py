@@ -10,7 +10,7 @@ from harness.crc32c import crc32c
 from harness.cursor import Cursor
 from harness.record_batch import NO_PRODUCER, varint
 from harness.record_reader import HEADER
-from protocol.old_versions.compressors import CODEC_NAMES, NONE, compress, decompress
+from harness.old_versions.compressors import CODEC_NAMES, NONE, compress, decompress
 
 CODEC_BITS, LOG_APPEND_TIME, TRANSACTIONAL, CONTROL = 0x07, 0x08, 0x10, 0x20
 STARTED_MS = int(time.time() * 1000)

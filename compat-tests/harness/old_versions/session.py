@@ -11,8 +11,8 @@ from harness.schema_client import errors_in
 from harness.schema_messages import Fields
 from harness.security.raw_login import log_in
 from harness.security.sasl_broker import PASSWORD
-from protocol.old_versions.messages import exchange
-from protocol.old_versions.records import STARTED_MS, TIME, Record, records_in
+from harness.old_versions.messages import exchange
+from harness.old_versions.records import STARTED_MS, TIME, Record, records_in
 
 CLOSED = "closed"
 PASSWORDS = {"alice": PASSWORD, "bob": "builder"}
