@@ -82,7 +82,7 @@ muir_library(server/registry DEPENDS wire/base wire/codec wire/record server/sch
 muir_library(server/client/connection DEPENDS wire/base wire/codec wire/schema auth/tls server/runtime server/config
              server/transport/tokens server/transport)
 muir_library(server/client/admin DEPENDS wire/base wire/codec wire/schema auth/acl auth/sasl server/runtime/metrics
-             server/runtime server/config server/client/connection LINK Boost::json)
+             server/runtime server/config server/client/connection server/client/pages LINK Boost::json)
 muir_library(server/client/balancer DEPENDS wire/base wire/schema server/runtime server/config
              server/client/connection server/client/admin)
 muir_library(server/client/links DEPENDS server/metadata/links server/client/connection)

@@ -29,6 +29,7 @@ constexpr RaisedMinimum kRaisedMinimums[] = {
     {"offsets.topic.segment.bytes", 14, kSegmentBytesMin},
     {"transaction.state.log.segment.bytes", 14, kSegmentBytesMin},
     {"metadata.log.segment.bytes", 12, 8 << 20},
+    {"num.replica.fetchers", 0, 1},
     {"remote.log.manager.copier.thread.pool.size", -1, 1},
     {"remote.log.manager.expiration.thread.pool.size", -1, 1},
 };
@@ -75,10 +76,13 @@ void adapt_old_settings(ConfigMap& given, std::vector<std::string>& warnings) {
     warnings.push_back(fmt::format("{}={} is not valid since Kafka 4, and was read as {}", name, text, *adapted));
     text = std::move(*adapted);
   }
-  if (setting_or(given, "advertised.listeners", "absent").empty()) {
-    given.erase("advertised.listeners");
-    warnings.emplace_back("An empty advertised.listeners is not valid since Kafka 4, and was ignored");
-  }
+  const auto ignore_if_empty = [&](const std::string& key) {
+    if (!setting_or(given, key, "absent").empty()) return;
+    given.erase(key);
+    warnings.push_back(fmt::format("An empty {} is not valid since Kafka 4, and was ignored", key));
+  };
+  ignore_if_empty("advertised.listeners");
+  if (given.contains("log.dirs")) ignore_if_empty("log.dir");
   for (const auto& [former, present] : kFormerNames) {
     if (const auto found = given.find(former); found != given.end() && given.emplace(present, found->second).second)
       warnings.push_back(fmt::format("{} was removed in Kafka 4, and was read as {}", former, present));

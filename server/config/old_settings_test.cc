@@ -17,6 +17,7 @@ TEST(OldSettings, AFileOfKafka3StartsWithAWarningUnlessMuirIsStrict) {
       {"log.segment.bytes", "1024", "1048576"},
       {"metadata.log.segment.bytes", "1024", "8388608"},
       {"remote.log.manager.copier.thread.pool.size", "-1", "1"},
+      {"num.replica.fetchers", "0", "1"},
       {"log.dirs", "/a,/b,", "/a,/b"},
       {"advertised.listeners", "", ""}};
   for (const auto& [key, given, read] : cases) {
@@ -26,6 +27,18 @@ TEST(OldSettings, AFileOfKafka3StartsWithAWarningUnlessMuirIsStrict) {
     EXPECT_NE(config->warnings().at(0).find(key), std::string::npos);
     EXPECT_FALSE(load_with_old({{key, given}, {std::string(kOldClientsKey), "False"}})) << key;
   }
+}
+
+TEST(OldSettings, AnEmptyLogDirIsIgnoredOnlyBesideLogDirs) {
+  ConfigMap beside{{"log.dir", ""}, {"log.dirs", "/a"}}, alone{{"log.dir", ""}};
+  std::vector<std::string> warnings;
+
+  adapt_old_settings(beside, warnings);
+  adapt_old_settings(alone, warnings);
+
+  EXPECT_FALSE(beside.contains("log.dir"));
+  EXPECT_TRUE(alone.contains("log.dir"));
+  EXPECT_EQ(warnings.size(), 1U);
 }
 
 TEST(OldSettings, WhatKafka3RejectsOrWouldBeUnsafeStaysRejected) {

@@ -30,7 +30,8 @@ std::string render() {
       "- Brokers serve the keys 71 and 72 only with `muir.client.telemetry.enable`. Kafka also serves them only if\n"
       "  something receives the metrics.\n"
       "- Version 6 of InitProducerId (KIP-939) is unstable in Kafka, which does not advertise it by default.\n\n"
-      "Brokers also serve the [older versions](../start/compatibility.md#old-clients) that Kafka 3.9 serves.\n\n"
+      "Clients also get the [older versions](../start/compatibility.md#old-clients) of Kafka 3.9, down to 0.\n"
+      "Those that only old brokers send, as of OffsetForLeaderEpoch and WriteTxnMarkers, are not served.\n\n"
       "| Key | API | Kafka's versions | Served | Listener |\n|--|--|--|--|--|\n";
   int served = 0;
   int all = 0;

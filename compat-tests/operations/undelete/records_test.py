@@ -170,6 +170,20 @@ class Records(Keeping):
         self.assertEqual(self.problems(), {"orders": ""})
         self.assertEqual(self.undeleted("orders"), expected(range(8)))
 
+    def test_a_copy_under_the_first_name_goes_when_the_topic_returns_a_second_time(self) -> None:
+        """A broker that is away misses the first return and the deletion that follows it."""
+        side = self.start(3, controllers=1)
+        side.create_topic("orders", configs=SEGMENTED)
+        self.write("orders", 2)
+        logs.delete_records(side, "orders", 4)
+        m.becomes(lambda: len(self.kept("orders-0.*")), 3)
+        with logs.stopped(side.nodes[2]):
+            self.assertEqual(self.undeleted("orders"), expected(range(4)))
+            self.delete("orders-undeleted")
+        self.topic("undelete", "orders-undeleted")
+        m.becomes(lambda: self.kept("orders-0.*"), [])
+        m.becomes(functools.partial(self.values, "orders-undeleted"), expected(range(4)))
+
     def test_records_return_although_each_replica_has_missed_a_removal(self) -> None:
         """Without the last broker, no disk has the second of the three removals."""
         side = self.start(3, tenant=("encryption=true",), controllers=1)

@@ -119,6 +119,27 @@ class Deployments(OperatorCase):
                     self.assertEqual(stored, {"segment.bytes": "1048576"})
                     self.assertIn("key=message.format.version read_as=dropped", broker.log.read_text())
 
+    def test_the_old_limit_on_timestamps_sets_the_two_present_ones(self) -> None:
+        configs = {"message.timestamp.difference.max.ms": "7200000", "message.timestamp.before.max.ms": "5"}
+        with self.broker() as broker, Session(broker.address) as session:
+            (topic,) = session.until_ok("CreateTopics", 5, topics=[new_topic("orders", configs)], timeout_ms=30_000).topics
+        self.assertEqual({one.name: one.value for one in topic.configs if one.config_source == 1},
+                         {"message.timestamp.after.max.ms": "7200000", "message.timestamp.before.max.ms": "5"})
+
+    def test_records_without_a_timestamp_are_deleted_by_time_only_before_an_old_record(self) -> None:
+        with self.broker() as broker, Session(broker.address) as session:
+            def delete_old() -> "subprocess.CompletedProcess[str]":
+                return run_muir("topic", "delete-records", "orders", "--before-time", "7d", "--yes", "-b", broker.address, "--output", "json")
+
+            session.create(new_topic("orders", {"retention.ms": -1}))
+            for magic in 0, 1, 0:
+                session.must("Produce", 2, **produce_request("orders", message(magic, b"a", timestamp=1000)))
+                done = delete_old()
+                if magic == 0:
+                    self.assertIn("records without a timestamp", done.stdout + done.stderr)
+                else:
+                    self.assertEqual([(one["old_offset"], one["new_offset"]) for one in json.loads(done.stdout)["offsets"]], [(0, 2)])
+
     def test_the_variables_of_kafka_set_the_file_and_the_levels_of_the_log(self) -> None:
         broker = self.broker()
         file = broker.directory / "logs" / "server.log"

@@ -1,11 +1,14 @@
 #include "server/client/admin/record_deletion.h"
 
 #include <algorithm>
+#include <chrono>
+#include <set>
 
 #include <fmt/format.h>
 
 #include "server/client/admin/json_values.h"
 #include "server/client/admin/partition_lists.h"
+#include "server/client/pages/range_reader.h"
 #include "wire/schema/delete_records_request.h"
 #include "wire/schema/delete_records_response.h"
 
@@ -32,6 +35,36 @@ OperationResult<PartitionOffsets> find_new_starts(ClusterConnection& cluster, co
     }
   }
   return targets;
+}
+
+// A search by time skips the records of format 0, which have no timestamp and may be new.  They are known to be old
+// only if a record with a timestamp follows them.
+OperationResult<> check_ages(ClusterConnection& cluster, const ClusterLayout& layout, const std::string& topic,
+                             const PartitionOffsets& starts, const PartitionOffsets& targets) {
+  OffsetSpans last_records;
+  for (const auto& [key, target] : targets.offsets)
+    if (starts.of(key) < target) last_records[key.second] = {target - 1, target};
+  if (last_records.empty()) return {};
+  RangeReader reader(cluster, topic);
+  if (auto found = reader.look_up(); !found) return found;
+  std::set<std::int32_t> of_unknown_age;
+  const auto note_age = [&](std::int32_t partition, const wire::RecordView& record) {
+    if (record.timestamp < 0) of_unknown_age.insert(partition);
+    return RangeReader::Next::partition;
+  };
+  if (!reader.read(last_records, std::chrono::steady_clock::now() + cluster.timeout(), note_age))
+    return refused(wire::ErrorCode::REQUEST_TIMED_OUT, "reading the times of the records");
+  std::vector<PartitionKey> unread;  // The user may have only the permission to delete.
+  for (const auto& [partition, error] : reader.problems())
+    if (last_records.contains(partition)) unread.emplace_back(topic, partition);
+  const PartitionOffsets first_with_time = read_offsets(cluster, layout, unread, 0);
+  if (!first_with_time.errors.empty()) return first_with_time.errors.front();
+  for (const PartitionKey& key : unread)
+    if (first_with_time.of(key) < 0 || first_with_time.of(key) >= targets.of(key)) of_unknown_age.insert(key.second);
+  if (of_unknown_age.empty()) return {};
+  return invalid_argument(fmt::format(
+      "Nothing was deleted: partition {} has records without a timestamp, which may be new. Delete them by offset.",
+      *of_unknown_age.begin()));
 }
 
 OperationResult<> send_deletion(ClusterConnection& cluster, const std::string& address,
@@ -63,6 +96,10 @@ JsonResult delete_records(ClusterConnection& cluster, const RecordDeletion& dele
   if (!starts.errors.empty()) return starts.errors.front();
   const auto targets = find_new_starts(cluster, *layout, *keys, deletion);
   if (!targets) return targets.error();
+  if (deletion.before == RecordDeletion::Before::time) {
+    if (const auto checked = check_ages(cluster, *layout, deletion.topic, starts, *targets); !checked)
+      return checked.error();
+  }
   std::map<std::int32_t, wire::DeleteRecordsRequest> requests;  // By leader.
   json::array offsets;
   for (const PartitionKey& key : *keys) {

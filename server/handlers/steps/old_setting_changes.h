@@ -19,6 +19,9 @@ bool accepts_old_settings(RequestContext& ctx);
 std::optional<std::string_view> adapt_old_setting(RequestContext& ctx, std::string_view resource, std::string_view key,
                                                   std::string_view value);
 
+// Returns the keys that have taken the place of a removed one.
+std::vector<std::string_view> successors_of(std::string_view key);
+
 template <class Resource>
 bool is_old_setting(const Resource& resource, std::string_view key, std::optional<std::string_view> value) {
   ConfigResourceType type = ConfigResourceType::TOPIC;
@@ -26,7 +29,7 @@ bool is_old_setting(const Resource& resource, std::string_view key, std::optiona
   const bool is_of_topic = type == ConfigResourceType::TOPIC;
   // A key that an old controller has stored can still be deleted.
   if (!value || (!is_of_topic && type != ConfigResourceType::BROKER)) return false;
-  if (is_of_topic && is_removed_topic_key(key)) return true;
+  if (is_of_topic ? is_removed_topic_key(key) : key == "log.message.timestamp.difference.max.ms") return true;
   return key == (is_of_topic ? "segment.bytes" : "log.segment.bytes") && raised_value(key, *value);
 }
 
@@ -43,9 +46,13 @@ std::optional<Request> with_current_settings(RequestContext& ctx, const Request&
   if (std::ranges::none_of(request.*resources, has_old_setting) || !accepts_old_settings(ctx)) return std::nullopt;
   Request current = request;
   for (Resource& resource : current.*resources) {
-    auto given = std::exchange(resource.configs, {});
-    for (auto& one : given) {
+    const auto given = std::exchange(resource.configs, {});
+    for (auto one : given) {
       if (is_old_setting(resource, one.name, one.value)) {
+        for (const std::string_view key : successors_of(one.name)) {
+          if (std::ranges::find(given, key, &decltype(one)::name) == given.end())
+            resource.configs.emplace_back(one).name = key;
+        }
         one.value = adapt_old_setting(ctx, resource.*name, one.name, *one.value);
         if (!one.value) continue;
       }

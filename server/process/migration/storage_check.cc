@@ -212,6 +212,11 @@ void check_topic_settings(const MetadataImage& image, Findings& findings) {
     for (const auto& entry : *settings)
       if (find_topic_key(entry.first) == nullptr) unknown.insert(entry.first);
   }
+  if (unknown.erase("message.timestamp.difference.max.ms") > 0) {
+    findings.add({Level::needs_change, "message.timestamp.difference.max.ms (topics)",
+                  "As in Kafka 4, this stored limit on timestamps no longer applies.",
+                  "Set message.timestamp.after.max.ms and message.timestamp.before.max.ms of these topics."});
+  }
   if (unknown.empty()) return;
   findings.add({Level::no_effect, fmt::format("{} (topics)", fmt::join(unknown, ", ")),
                 "Kafka 4.4 has no such settings of topics, and Muir ignores them too.", "None."});

@@ -202,7 +202,10 @@ Task<std::vector<RemainsKeeper::Entry>> RemainsKeeper::remove_expired_in(std::st
       stays = (note || entry.id.is_zero() || image_->topics.find(entry.id) != nullptr) &&
               Shard::current()->clock().wall_ms() - entry.time_ms < age_max_ms_;
     } else if (note) {
-      if (uses_kept_log(*note, LogManager::partition_of(entry.path).partition, self_)) continue;
+      // A topic that has returned under a new name and was deleted again has left copies under its first name.
+      const PartitionId partition = LogManager::partition_of(entry.path).partition;
+      const bool has_present_name = entry.path == storage::kept_log_path(log_dir, note->topic, partition, entry.id);
+      if (has_present_name && uses_kept_log(*note, partition, self_)) continue;
       entry.time_ms = note->time_ms;
       entry.is_of_records = note->is_of_records();
     }
