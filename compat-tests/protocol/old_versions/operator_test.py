@@ -129,7 +129,8 @@ class Deployments(OperatorCase):
     def test_records_without_a_timestamp_are_deleted_by_time_only_before_an_old_record(self) -> None:
         with self.broker() as broker, Session(broker.address) as session:
             def delete_old() -> "subprocess.CompletedProcess[str]":
-                return run_muir("topic", "delete-records", "orders", "--before-time", "7d", "--yes", "-b", broker.address, "--output", "json")
+                return run_muir("topic", "delete-records", "orders", "--before-time", "7d", "--yes", "-b", broker.address,
+                                "--output", "json")
 
             session.create(new_topic("orders", {"retention.ms": -1}))
             for magic in 0, 1, 0:
