@@ -54,7 +54,7 @@ function(muir_compat_test name seconds)
   muir_assign_tier(${name})
 endfunction()
 
-muir_compat_test(java-tools 240 ${BROKER} run -- ${JAVA} -J-Dlog.level=off muir.compat.Tools)
+muir_compat_test(java-tools 240 ${BROKER} run --set muir.old.clients.enable=false -- ${JAVA} -J-Dlog.level=off muir.compat.Tools)
 muir_compat_test(java-groups 300 ${BROKER} run --set group.initial.rebalance.delay.ms=0 --set group.min.session.timeout.ms=500
                  -- ${JAVA} -J-Dlog.level=off muir.compat.GroupTools)
 muir_compat_test(java-acls 180 ${BROKER} run --set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
