@@ -40,9 +40,10 @@ void OldClients::expire(Group& group, Instant now) {
 
 std::vector<OldClients::Group> OldClients::counts(Instant now) {
   const std::lock_guard lock(mutex_);
-  std::vector<Group> all;
   for (auto& [id, group] : groups_) expire(group, now);
   std::erase_if(groups_, [](const auto& entry) { return entry.second.last_uses.empty(); });
+  std::vector<Group> all;
+  all.reserve(groups_.size());
   for (const auto& [id, group] : groups_) all.push_back({group.tenant, {}, group.requests});
   return all;
 }

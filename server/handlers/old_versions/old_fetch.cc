@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
-#include <random>
 #include <string>
 #include <utility>
 #include <vector>
@@ -33,8 +32,11 @@ constexpr int kReadsMax = 16;
 
 // Owner: one shard.
 struct OldFetches {
+  // A plain count would give the same start to each of several clients that take turns.
+  std::size_t next_start() { return (++reads * 0x9E3779B97F4A7C15) >> 32; }
+
   std::map<std::string, storage::AppendQueue> conversions;  // Each tenant has the memory of one at a time.
-  std::minstd_rand random{1};
+  std::uint64_t reads = 0;
 };
 
 struct WantedPartition {
@@ -88,7 +90,7 @@ class OldFetch {
   Task<Result<>> read(wire::FetchRequest& request) {
     OldFetches& shard = Shard::current()->local<OldFetches>();
     // Clients without a limit of the response do not rotate their partitions, so the last ones would starve.
-    const std::size_t first = exchange_.version < kFirstVersionWithoutHardLimit ? shard.random() : 0;
+    const std::size_t first = exchange_.version < kFirstVersionWithoutHardLimit ? shard.next_start() : 0;
     request.topics.clear();
     for (std::size_t i = 0; i < wanted_.size(); ++i) {
       const WantedPartition& one = wanted_[(first + i) % wanted_.size()];
