@@ -28,6 +28,13 @@ std::string kept_file(const std::string& directory, std::string_view name) {
 
 bool is_at_end(std::istringstream& text) { return text.eof() || (text >> std::ws).eof(); }
 
+// A crash can undo a removal that a replica has skipped.  Returns whether the mark has changed.
+bool forget_undone_skip(KeptMark& mark, Offset log_start) {
+  if (mark.knows_start || mark.start < mark.end || mark.start <= log_start) return false;
+  mark.start = mark.high_watermark = mark.end = log_start;
+  return true;
+}
+
 Task<Result<void>> copy_file_head(Disk& disk, FilePtr from, std::uint64_t size, std::string path) {
   const std::string temporary = path + std::string(kDeletedSuffix);
   const auto to = co_await disk.open(temporary, OpenMode::replace);
@@ -164,6 +171,8 @@ std::string SegmentKeeper::path_of(const Uuid& id) const {
 Task<void> SegmentKeeper::note_start() {
   std::optional<KeptMark> known;
   if (!path_.empty()) known = co_await read_kept_mark(log_.disk, path_);
+  if (known && forget_undone_skip(*known, log_.log_start_offset))
+    static_cast<void>(co_await write_kept_mark(log_.disk, path_, *known));
   if (known) co_return;
   if (!log_.config.former_kept_ids.empty()) static_cast<void>(co_await complete_newest(true, true));
   co_await begin_at(log_.log_start_offset, !is_live());
@@ -282,6 +291,7 @@ Task<void> SegmentKeeper::note_size() {
 Task<Result<void>> SegmentKeeper::copy_head(const std::string& path, KeptMark& mark) {
   const Offset start = log_.log_start_offset;
   if (!is_live()) co_return ok();
+  forget_undone_skip(mark, start);
   // A crash has interrupted a removal, and the records that were not moved are in the log again.
   const bool begins_at_segment = start == log_.segments.first()->base_offset();
   if (begins_at_segment && start < mark.end && mark.end <= log_.log_end_offset)

@@ -133,6 +133,9 @@ Task<Result<void>> KeptLogSurvey::compare_with_source(Partition& source, Found& 
       (config.kept_id == kept.id || (!found.mark.is_closed && std::ranges::count(config.former_kept_ids, kept.id) > 0));
   const std::int64_t start = log.log_start_offset().value;
   kept.knows_end |= takes_removals && !found.mark.is_closed;
+  // A crash has undone a removal that this replica has skipped.
+  if (takes_removals && !kept.knows_start && kept.start == kept.end && start < kept.start)
+    kept.removed = {start, start};
   if (takes_removals && kept.end < start) {
     kept.removed.end = start;
     // Until the command copies them, the log or the store has the last records.
