@@ -5,7 +5,9 @@
 #include <system_error>
 
 #include "server/runtime/log.h"
+#include "storage/log/checkpoint_file.h"
 #include "storage/log/file_names.h"
+#include "storage/log/leader_epochs.h"
 #include "storage/log/partition_metadata.h"
 #include "storage/log/stray_directories.h"
 #include "storage/log/unsynced_gap.h"
@@ -264,12 +266,19 @@ Result<void> LogLoading::leave(Dir& dir, const storage::FoundPartition& found, c
   if (!is_of_topic || found.name.state != storage::PartitionDirectory::State::live) return make_stray(dir, found);
   const storage::LogConfig config = plan_.config_of(found.name.topic);
   if (!config.kept_id.is_zero() || !config.former_kept_ids.empty()) {
+    // After a crash only the file of epochs may have the last removal, which the other replicas have followed.
+    Offset start = offset_of(dir.checkpoints.log_start_offsets, found.name);
+    const std::string file = found.path + "/" + std::string(storage::kLeaderEpochFile);
+    if (const auto text = storage::read_text(manager_.disk_, file).run_inline()) {
+      const auto epochs = storage::LeaderEpochs::parse(*text);
+      if (!dir.was_clean && epochs && epochs->earliest()) start = std::max(start, epochs->earliest()->start_offset);
+    }
     const auto log = manager_.open_log({.directory = found.path,
                                         .config = config,
                                         .topic_id = key.topic_id,
                                         .clean_shutdown = dir.was_clean,
                                         .recovery_point = offset_of(dir.checkpoints.recovery_points, found.name),
-                                        .log_start_offset = offset_of(dir.checkpoints.log_start_offsets, found.name),
+                                        .log_start_offset = start,
                                         .keeps_synced_records = true},
                                        found.name.topic);
     if (log) static_cast<void>((*log)->retention().complete_kept_log(true).run_inline());
