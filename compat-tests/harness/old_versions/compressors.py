@@ -12,7 +12,7 @@ XERIAL_HEADER = b"\x82SNAPPY\0" + struct.pack(">ii", 1, 1)
 LZ4_MAGIC = struct.pack("<I", 0x184D2204)
 LZ4_IS_STORED = 1 << 31
 BLOCK_BYTES = 32 << 10
-DECOMPRESSED_BYTES_MAX = 4 << 20  # Of one block.
+DECOMPRESSED_BYTES_MAX = 4 << 20  # The largest size of one block after decompression.
 
 _lz4, _snappy, _zstd, _xxhash = map(ctypes.CDLL, ("liblz4.so.1", "libsnappy.so.1", "libzstd.so.1", "libxxhash.so.0"))
 _size = ctypes.c_size_t

@@ -14,7 +14,8 @@ from harness.old_versions.compressors import CODEC_NAMES, NONE, compress, decomp
 
 CODEC_BITS, LOG_APPEND_TIME, TRANSACTIONAL, CONTROL = 0x07, 0x08, 0x10, 0x20
 STARTED_MS = int(time.time() * 1000)
-TIME = STARTED_MS - 600_000  # Of the tests' records.  It is recent, because brokers forget producers by it.
+# The timestamp of the tests' records.  It must be recent, because a broker forgets a producer whose last record is old.
+TIME = STARTED_MS - 600_000
 
 
 class Record(typing.NamedTuple):
