@@ -20,6 +20,7 @@ struct ConfigError {
 
   Kind kind = Kind::invalid_config;
   std::string message;
+  bool is_of_unknown_key = false;  // No value would be valid.
 };
 
 template <class T = void>
@@ -32,6 +33,7 @@ using ConfigMap = std::map<std::string, std::string, std::less<>>;
 inline ConfigError invalid_config(std::string message) {
   return {ConfigError::Kind::invalid_config, std::move(message)};
 }
+inline ConfigError unknown_setting(std::string message) { return {ConfigError::Kind::invalid_config, std::move(message), true}; }
 inline ConfigError invalid_request(std::string message) {
   return {ConfigError::Kind::invalid_request, std::move(message)};
 }

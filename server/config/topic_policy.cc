@@ -38,14 +38,14 @@ ConfigError unknown_topic_rule(std::string_view name, std::string_view prefix) {
   const std::string_view rule = name.substr(prefix.size());
   const std::size_t kind = kind_of_bound(rule);
   if (kind == kKindsOfBounds.size()) {
-    return invalid_config(fmt::format("Unknown rule {0}: use {1}min.KEY, {1}max.KEY, {1}fixed.KEY or {1}{2}", name,
+    return unknown_setting(fmt::format("Unknown rule {0}: use {1}min.KEY, {1}max.KEY, {1}fixed.KEY or {1}{2}", name,
                                       prefix, kAssignmentRule));
   }
   std::vector<std::string_view> known{TopicPolicy::kPartitions, TopicPolicy::kReplicationFactor};
   for (const ConfigKey& key : topic_keys()) known.push_back(key.name);
   const std::string_view key = rule.substr(kKindsOfBounds.at(kind).size());
   const auto meant = find_topic_key(rule) != nullptr ? std::optional(rule) : closest_name(key, known);
-  return invalid_config(
+  return unknown_setting(
       fmt::format("Unknown rule {}: {} is neither a setting of a topic, nor partitions or replication.factor{}", name,
                   key, meant ? fmt::format(" (did you mean {}{}{}?)", prefix, kKindsOfBounds.at(kind), *meant) : ""));
 }

@@ -44,9 +44,9 @@ Task<Response> handle(RequestContext& ctx, const wire::FetchSnapshotRequest& req
     partition.current_leader.leader_epoch = quorum.epoch().value;
     partition.error_code = error_of(quorum, wanted.current_leader_epoch);
     if (partition.error_code == ErrorCode::NONE)
-      quorum.snapshot_requested({NodeId{request.replica_id}, wanted.replica_directory_id});
+      quorum.replicas().snapshot_requested({NodeId{request.replica_id}, wanted.replica_directory_id});
     const storage::OffsetAndEpoch id{Offset{wanted.snapshot_id.end_offset}, Epoch{wanted.snapshot_id.epoch}};
-    return quorum.read_snapshot(id, static_cast<std::uint64_t>(std::max<std::int64_t>(0, wanted.position)),
+    return quorum.replicas().read_snapshot(id, static_cast<std::uint64_t>(std::max<std::int64_t>(0, wanted.position)),
                                 static_cast<std::uint64_t>(std::max(1, request.max_bytes)));
   };
   auto part = co_await call(ctx.services().get<NodeServices>().controller_shard, read);

@@ -50,8 +50,8 @@ ControllerServer::ControllerServer(SharedServer& shared)
 }
 
 void ControllerServer::start() {
-  shared_.quorum->add_listener(service_);
-  shared_.quorum->add_listener(holder_);
+  shared_.quorum->replay().add_listener(service_);
+  shared_.quorum->replay().add_listener(holder_);
   shared_.controller_shard.tasks().spawn("controller's housekeeping", service_.run_housekeeping());
 }
 

@@ -53,7 +53,7 @@ ConfigResult<> check_logins_of_running_node(const BrokerConfig& config, const Uu
   auto for_brokers = config.is_broker ? check_sasl_plugin(config, route_to_brokers(config, true)) : ConfigResult<>();
   if (for_controllers && for_brokers && check_token_claims(config)) return {};
   storage::DryRunDisk disk;
-  const auto params = MetadataQuorum::Params::from(config, directory_id);
+  const auto params = QuorumParams::from(config, directory_id);
   const auto log = MetadataLog::open(disk, params.log, system_clock());
   if (!log) return {};
   if (!(*log)->found_voters().voters().is_only_voter(params.quorum.local)) {

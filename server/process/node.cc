@@ -255,8 +255,8 @@ Task<void> Node::check_for_original(ConfigResult<>& outcome) {
 
 Task<void> Node::start_quorum(bool& has_quorum) {
   if (controller_) controller_->start();
-  shared_.quorum->add_listener(shared_.publisher);
-  shared_.quorum->set_version_listener([this](std::int16_t version) { services_->kraft_version = version; });
+  shared_.quorum->replay().add_listener(shared_.publisher);
+  shared_.quorum->hooks().version_committed = [this](std::int16_t version) { services_->kraft_version = version; };
   const auto ended = [this] {
     if (controller_) controller_->stop();  // Ends the wait for an active controller.
   };

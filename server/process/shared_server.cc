@@ -101,23 +101,22 @@ ConfigResult<> SharedServer::open_quorum() {
   auto can_begin = check_bootstrap(disk, config->metadata_log_dir, bootstrap_records, config->is_controller);
   if (!can_begin) return can_begin;
   auto opened =
-      MetadataQuorum::open(disk, MetadataQuorum::Params::from(*config, directories.metadata_directory_id), clock);
+      MetadataQuorum::open(disk, QuorumParams::from(*config, directories.metadata_directory_id), clock);
   if (!opened) {
     const std::string directory = config->metadata_log_dir + "/__cluster_metadata-0";
     return invalid_config(fmt::format("Cannot open the metadata log in {}: {}", directory,
                                       explain_open_failure(disk, directory, opened.error())));
   }
   quorum = std::move(*opened);
-  quorum->set_state_listener(RoleLog());
-  if (const auto& recovery = quorum->recovery(); recovery.bytes_cut > 0) {
+  quorum->hooks().state_changed = RoleLog();
+  if (const auto& recovery = quorum->log().recovery(); recovery.bytes_cut > 0) {
     log_warn("Truncated the metadata log at an incomplete batch", field("file", recovery.cut_file),
              field("position", recovery.cut_position), field("bytes", recovery.bytes_cut));
   }
-  quorum->set_room_listener([this](bool has_room) { note_disk_space(has_room); });
+  quorum->hooks().room_changed = [this](bool has_room) { note_disk_space(has_room); };
   auto has_voter = check_only_voter(quorum->voters(), *config, directories.metadata_directory_id);
   if (!has_voter) return has_voter;
-  quorum->set_record_check(
-      [this](std::span<const ByteView> records) { return check_committed(records, config->is_controller); });
+  quorum->hooks().check_records = [this](std::span<const ByteView> records) { return check_committed(records, config->is_controller); };
   auto stored = check_cluster(quorum->log(), *config);
   if (!stored) return stored.error();
   stored_image = std::move(*stored);
@@ -172,20 +171,19 @@ ConfigResult<> SharedServer::open_network() {
       *quorum, NodeDialer(controller_shard, &logins, controller_security, std::move(settings)),
       NodeQuorumNetwork::Settings::from(*config, directories.cluster_id));
   quorum_driver = std::make_unique<QuorumDriver>(controller_shard, *quorum);
-  quorum->set_network(*network);
+  quorum->hooks().network = network.get();
   network->on_replaced = [this] {
     has_lost_controller = true;
     give_up(lost_registration_message("controller", config->node_id));
   };
   const auto timeout = config->controller_quorum_request_timeout_ms;
   const NodeDialer::Settings of_probe{.setup_timeout = timeout, .login_timeout = timeout};
-  quorum->set_voter_probe(
-      make_voter_probe(NodeDialer(controller_shard, &logins, controller_security, of_probe), timeout));
-  quorum->set_leader_listener([this] { note_leader(); });
-  quorum->set_violation_listener([this, limiter = LogRateLimiter()](const std::string& what) mutable {
+  quorum->hooks().probe_voter = make_voter_probe(NodeDialer(controller_shard, &logins, controller_security, of_probe), timeout);
+  quorum->hooks().leader_changed = [this] { note_leader(); };
+  quorum->hooks().report_violation = [this, limiter = LogRateLimiter()](const std::string& what) mutable {
     if (limiter.admits(clock.now()))
       log_error("The metadata quorum is inconsistent", field("what", what), field("left_out", limiter.left_out()));
-  });
+  };
   RemoteController::Settings remote;
   remote.request_timeout = config->controller_socket_timeout_ms;
   remote.retry_backoff = config->controller_quorum_retry_backoff_ms;

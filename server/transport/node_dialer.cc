@@ -66,7 +66,6 @@ Result<> send_first(Transport& socket, OwnedBytes header) {
   return ok();
 }
 
-constexpr std::string_view kHandshakeWith = "TLS handshake with ";
 
 Task<NodeResult<>> expect_cluster(NodeConnection& connection, std::string_view cluster_id, milliseconds timeout) {
   wire::MetadataRequest request;
@@ -124,12 +123,13 @@ Task<NodeResult<std::unique_ptr<Transport>>> NodeDialer::establish(const NodeAdd
   }
   const bool is_tls_error = has_tls && shaken.error().category() != boost::system::system_category();
   if (is_tls_error) count_event(ChannelEvent::failed_logins);
-  const std::string what(is_tls_error ? kHandshakeWith : "cannot connect to ");
+  const std::string what(is_tls_error ? "TLS handshake with " : "cannot connect to ");
   // A node that is starting, or at a limit, closes the connection without an alert.
   const bool is_rejected = is_tls_error && shaken.error() != NetErrc::closed_by_peer;
-  co_return node_error(
-      is_rejected ? NodeErrc::login_failed : NodeErrc::unreachable,
-      what + address.to_string() + (is_tls_error ? " failed: " : ": ") + reason_of(shaken.error(), *transport));
+  const std::string why = (is_tls_error ? " failed: " : ": ") + reason_of(shaken.error(), *transport);
+  NodeError error = node_error(is_rejected ? NodeErrc::login_failed : NodeErrc::unreachable, what + address.to_string() + why);
+  error.is_of_tls_handshake = is_tls_error;
+  co_return error;
 }
 
 Task<NodeResult<>> NodeDialer::learn_versions(NodeConnection& connection, milliseconds timeout) {
@@ -195,7 +195,7 @@ Task<NodeResult<std::unique_ptr<Transport>>> NodeDialer::dial(NodeAddress addres
     auto transport = co_await establish(address, where, attempt, client);
     if (transport) co_return std::move(*transport);
     // A failed handshake tells more than a refusal at another address.
-    if (!why.message.starts_with(kHandshakeWith)) why = transport.error();
+    if (!why.is_of_tls_handshake) why = transport.error();
     if (attempt.is_aborted_) break;
   }
   co_return why;

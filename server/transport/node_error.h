@@ -24,6 +24,7 @@ Error make_error_code(NodeErrc errc);
 struct NodeError {
   Error code;
   std::string message;
+  bool is_of_tls_handshake = false;
 };
 
 template <class T = void>

@@ -149,7 +149,7 @@ Task<LinkReply> Links::serve(LinkCall call) {
   if (kind == Kind::survey) co_return co_await copiers_->survey(std::move(call));
   if (kind == Kind::import_step) co_return co_await imports_->serve(std::move(call));
   if (kind != Kind::unknown && kind != Kind::change) co_return co_await drivers_->serve(std::move(call));
-  co_return LinkError{"A broker does not serve this request about a link.", true};
+  co_return LinkError{std::string(kUnknownToBroker), true};
 }
 
 // The request is a task of the shard, because the channel to the controller closes after the broker.

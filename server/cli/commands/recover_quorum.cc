@@ -64,7 +64,7 @@ int recover_quorum(const RecoverQuorumArguments& arguments) {
   const auto directories = open_storage_directories(disk, config);
   if (!directories) return fail(directories.error().message);
 
-  auto params = MetadataQuorum::Params::from(config, directories->metadata_directory_id);
+  auto params = QuorumParams::from(config, directories->metadata_directory_id);
   params.log.truncates_damage = arguments.truncate_damaged;
   const auto log = MetadataLog::open(disk, params.log, system_clock());
   if (!log)

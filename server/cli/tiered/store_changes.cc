@@ -29,9 +29,7 @@ operations::OperationError rejection(std::string_view why) {
 
 operations::OperationError lacks_metadata_topic() { return rejection("The cluster has no __remote_log_metadata."); }
 
-operations::OperationResult<StoreFindings> check_as_owner(operations::ClusterConnection& cluster,
-                                                          const TieredStore& store, const StoreCheckOptions& options) {
-  auto found = check_tiered_store(cluster, store, options);
+operations::OperationResult<StoreFindings> as_owner(operations::OperationResult<StoreFindings> found) {
   if (found && !found->claim) return lacks_metadata_topic();
   if (found && found->verdict.standing != StoreClaim::Standing::owner)
     return rejection("Only the owner of the objects may do this, but " + found->verdict.reason + ".");
@@ -133,7 +131,7 @@ operations::OperationResult<> check_brokers_use(operations::ClusterConnection& c
 
 operations::JsonResult remove_orphans(operations::ClusterConnection& cluster, const TieredStore& store,
                                       const StoreChangeOptions& options) {
-  auto found = check_as_owner(cluster, store, options.check);
+  auto found = as_owner(check_tiered_store(cluster, store, options.check));
   if (!found) return found.error();
   const boost::json::array& orphans = found->report["orphaned"].as_array();
   std::vector<std::string> names;
@@ -159,7 +157,7 @@ operations::JsonResult remove_orphans(operations::ClusterConnection& cluster, co
 operations::JsonResult rebuild_metadata(operations::ClusterConnection& cluster, const TieredStore& store,
                                         const StoreChangeOptions& options) {
   using enum storage::RemoteState;
-  auto found = check_as_owner(cluster, store, options.check);
+  auto found = as_owner(check_tiered_store(cluster, store, options.check));
   if (!found) return found.error();
   found->report.erase("is_healthy");
   if (!options.accepts_loss) found->missing.clear();
@@ -205,9 +203,9 @@ operations::JsonResult take_over_store(operations::ClusterConnection& cluster, c
 
 operations::JsonResult release_store(operations::ClusterConnection& cluster, const TieredStore& store,
                                      const StoreChangeOptions& options) {
-  const auto found = check_as_owner(cluster, store, {});
-  if (!found && found.error().message.find(kReleasedStore) != std::string::npos)
-    return with_outcome({}, "The objects are already released.");
+  const auto checked = check_tiered_store(cluster, store, {});
+  if (checked && checked->verdict.is_released) return with_outcome({}, "The objects are already released.");
+  const auto found = as_owner(checked);
   if (!found) return found.error();
   if (!options.executes)
     return with_outcome({},

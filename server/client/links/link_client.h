@@ -14,7 +14,8 @@ namespace muir::server::operations {
 // Sends the calls of an operator to the destination of links.  Calls block.  The connection outlives the client.
 class LinkClient {
  public:
-  explicit LinkClient(ClusterConnection& cluster) : cluster_(cluster) {}
+  // If the cluster does not know a call, it fails with UNSUPPORTED_VERSION and `if_unsupported`, unless that is null.
+  explicit LinkClient(ClusterConnection& cluster, const char* if_unsupported = nullptr) : cluster_(cluster), if_unsupported_(if_unsupported) {}
 
   // Repeats the call until the connection's timeout while the cluster reports a temporary failure.
   JsonResult call(const LinkCall& call);
@@ -46,6 +47,7 @@ class LinkClient {
   JsonResult attempt(const LinkCall& call, bool& is_temporary);
 
   ClusterConnection& cluster_;
+  const char* if_unsupported_;
   std::vector<std::string> addresses_{std::string(kAnyBroker)};
   std::size_t current_ = 0;
 };

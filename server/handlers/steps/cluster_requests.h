@@ -65,7 +65,7 @@ Task<Response> serve_replica(RequestContext& ctx, const Request& request) {
     co_return refusal;
   }
   MetadataQuorum& quorum = ctx.services().get<NodeServices>().quorum;
-  const auto receive = [&quorum, &read] { return quorum.receive(*read); };
+  const auto receive = [&quorum, &read] { return quorum.replicas().receive(*read); };
   const auto answer = std::make_shared<const storage::QuorumResponse>(
       co_await call(ctx.services().get<NodeServices>().controller_shard, receive));
   ctx.keep_alive(answer);

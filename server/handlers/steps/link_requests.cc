@@ -38,7 +38,7 @@ LinkResponse link_refusal(RequestContext& ctx, const LinkRequest& request, wire:
 // The controller accepts a change only as a request of its own process, which has no principal.
 Task<LinkResponse> serve_link_as_controller(RequestContext& ctx, const LinkRequest& request) {
   if (find_link_call(*link_verb_of(request)).kind != PrivateCall::Kind::change)
-    co_return link_refusal(ctx, request, wire::ErrorCode::INVALID_CONFIG, "Send requests about links to a broker.");
+    co_return link_refusal(ctx, request, wire::ErrorCode::INVALID_CONFIG, std::string(kUnknownToController));
   LinkResponse response;
   const ControllerRequest own;
   auto reply =

@@ -28,8 +28,8 @@ Task<wire::FetchResponse> fetch_metadata(RequestContext& ctx, const wire::FetchR
   MetadataQuorum& quorum = ctx.services().get<NodeServices>().quorum;
   const auto bytes_max =
       std::min(static_cast<std::uint64_t>(std::max(1, request.max_bytes)), MetadataLog::kReadBytesMax);
-  const auto fetch = [&] { return quorum.fetch(*read, known, deadline, bytes_max); };
-  const auto fetched = std::make_shared<const MetadataQuorum::Fetched>(
+  const auto fetch = [&] { return quorum.replicas().fetch(*read, known, deadline, bytes_max); };
+  const auto fetched = std::make_shared<const QuorumReplicas::Fetched>(
       co_await call(ctx.services().get<NodeServices>().controller_shard, fetch));
   ctx.keep_alive(fetched);
   co_return to_message(fetched->response, ctx.session().listener_name, fetched->records, fetched->log_start_offset);

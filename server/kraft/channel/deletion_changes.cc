@@ -13,9 +13,7 @@ Task<LinkResult<DeletionOutcome>> change_deletions(ControllerChannel& controller
   if (!sent) co_return LinkError{"The controller has not responded: " + sent.error().message()};
   const LinkReply reply = read_link_response(response);
   if (reply) co_return from_link_json<DeletionOutcome>(*reply);
-  const std::string& message = reply.error().message;
-  if (message.starts_with("The node does not support") || message.starts_with("Send requests about links"))
-    co_return LinkError{"This needs this release of Muir on the controllers.", true};
+  if (reply.error().is_unsupported) co_return LinkError{"This needs this release of Muir on the controllers.", true};
   co_return reply.error();
 }
 

@@ -114,8 +114,8 @@ Task<Result<Committed>> ControllerService::decide_at_home(DecisionToMake to_make
   record(Measure::controller_queue, surroundings.now - queued_at);
   surroundings.wall_ms = shard_.clock().wall_ms();
   surroundings.next_offset = quorum_.log_end_offset();
-  const auto reported_voters = quorum_.reported_voters();
-  surroundings.kraft_version = quorum_.appended_kraft_version();
+  const auto reported_voters = quorum_.leader().reported_voters();
+  surroundings.kraft_version = quorum_.leader().appended_kraft_version();
   surroundings.can_upgrade_kraft_version = reported_voters.has_value();
   if (const auto* const change = to_make.request_if<wire::AlterPartitionRequest>()) take_log_reports(*change);
   const auto leaderless =
@@ -125,7 +125,7 @@ Task<Result<Committed>> ControllerService::decide_at_home(DecisionToMake to_make
   if (registration != nullptr && decision.records.empty())
     log_refusal(*registration, decision.reason, surroundings.now);
   if (decision.upgrades_kraft_version) {
-    const auto appended = quorum_.append_voters(*reported_voters);
+    const auto appended = quorum_.leader().append_voters(*reported_voters);
     if (!appended) co_return appended.error();
   }
   Committed result{std::move(decision.texts), std::nullopt};
@@ -223,7 +223,7 @@ void ControllerService::apply(std::span<const ByteView> frames, Offset base_offs
 Result<void> ControllerService::append(std::vector<OwnedBytes> records, bool is_atomic, std::string_view reason) {
   // The log takes the frames.  Copies of them are applied, as a standby controller applies what it reads.
   const std::vector<OwnedBytes> frames = records;
-  const auto range = quorum_.append(*epoch_, std::move(records), is_atomic);
+  const auto range = quorum_.leader().append(*epoch_, std::move(records), is_atomic);
   if (!range) return range.error();
   const MetadataImage before = controller_.image();
   const auto views = views_of(frames);

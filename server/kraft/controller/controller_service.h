@@ -132,7 +132,7 @@ class ControllerService final : public MetadataListener {
   Task<Result<void>> commit_for(const wire::BrokerHeartbeatRequest& heartbeat, bool has_records);
   Result<void> append(std::vector<OwnedBytes> records, bool is_atomic, std::string_view reason);
   bool append(Housekeeping work);
-  Task<Result<void>> commit_up_to(Offset end) { return quorum_.committed(end); }
+  Task<Result<void>> commit_up_to(Offset end) { return quorum_.leader().committed(end); }
   Task<QuorumDescription> describe_at_home();
   void apply(std::span<const ByteView> frames, Offset base_offset);
   void do_due_chores(Instant now);

@@ -40,7 +40,7 @@ class ActiveControllerService : public testing::Test, private Message {
     ControllerService::Settings settings;
     settings.bootstrap = bootstrap_records();
     service = std::make_unique<ControllerService>(shard_, *quorum_, controller, settings);
-    quorum_->add_listener(*service);
+    quorum_->replay().add_listener(*service);
     on_shard([this] {
       shard_.tasks().spawn("quorum", run_quorum());
       shard_.tasks().spawn("housekeeping", service->run_housekeeping());
@@ -144,12 +144,12 @@ class ActiveControllerService : public testing::Test, private Message {
     OwnedBytes bytes;
     for (const auto& batch : *batches) bytes.insert(bytes.end(), batch.begin(), batch.end());
     disk_.put(std::string(kDirectory) + "/" + snapshot_file_name(storage::kBootstrapSnapshotId), std::move(bytes));
-    MetadataQuorum::Params params;
+    QuorumParams params;
     params.log.directory = kDirectory;
     params.quorum.local = voter.key;
     params.quorum.local_endpoints = voter.endpoints;
     quorum_ = MetadataQuorum::open(disk_, params, clock).value();
-    quorum_->set_waker([this] { is_woken_ = true; });
+    quorum_->hooks().wake = [this] { is_woken_ = true; };
   }
 
   Task<void> run_quorum() {

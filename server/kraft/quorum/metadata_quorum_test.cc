@@ -75,7 +75,7 @@ TEST(MetadataQuorum, WithdrawsWhatAFullDiskRefusesAndGoesOn) {
   ASSERT_TRUE(world.append(2));
   world.settle();
   std::vector<bool> room;
-  world.quorum().set_room_listener([&room](bool has_room) { room.push_back(has_room); });
+  world.quorum().hooks().room_changed = [&room](bool has_room) { room.push_back(has_room); };
   const auto now = world.disk().operations();
   world.disk().fill_between(now, now + 1000);
 
@@ -175,8 +175,8 @@ TEST(MetadataQuorum, RefusesAppendsOfAnotherEpoch) {
   QuorumWorld world;
   world.format();
   ASSERT_TRUE(world.start());
-  EXPECT_EQ(world.quorum().append(Epoch{2}, {OwnedBytes(1)}, true).error(), QuorumErrc::not_leader);
-  EXPECT_EQ(world.quorum().append(Epoch{0}, {OwnedBytes(1)}, true).error(), QuorumErrc::not_leader);
+  EXPECT_EQ(world.quorum().leader().append(Epoch{2}, {OwnedBytes(1)}, true).error(), QuorumErrc::not_leader);
+  EXPECT_EQ(world.quorum().leader().append(Epoch{0}, {OwnedBytes(1)}, true).error(), QuorumErrc::not_leader);
 }
 
 TEST(MetadataQuorum, KeepsAtomicRecordsInOneBatch) {
@@ -185,8 +185,8 @@ TEST(MetadataQuorum, KeepsAtomicRecordsInOneBatch) {
   ASSERT_TRUE(world.start());
   const std::vector<OwnedBytes> nine_mebibytes(9, OwnedBytes(1 << 20));
 
-  EXPECT_EQ(world.quorum().append(Epoch{1}, nine_mebibytes, true).error(), QuorumErrc::batch_too_large);
-  const auto range = world.quorum().append(Epoch{1}, nine_mebibytes, false);
+  EXPECT_EQ(world.quorum().leader().append(Epoch{1}, nine_mebibytes, true).error(), QuorumErrc::batch_too_large);
+  const auto range = world.quorum().leader().append(Epoch{1}, nine_mebibytes, false);
   ASSERT_TRUE(range);
   EXPECT_EQ(range->end_offset - range->base_offset, 9);
 }
@@ -197,9 +197,9 @@ TEST(MetadataQuorum, BoundsWhatWaits) {
   ASSERT_TRUE(world.start());
   const std::vector<OwnedBytes> records(7, OwnedBytes(1 << 20));
   int accepted = 0;
-  while (world.quorum().append(Epoch{1}, records, true)) ++accepted;
+  while (world.quorum().leader().append(Epoch{1}, records, true)) ++accepted;
   EXPECT_EQ(accepted, 9);  // 63 of 64 MiB.
-  EXPECT_EQ(world.quorum().append(Epoch{1}, records, true).error(), QuorumErrc::too_many_records);
+  EXPECT_EQ(world.quorum().leader().append(Epoch{1}, records, true).error(), QuorumErrc::too_many_records);
 }
 
 TEST(MetadataQuorum, StopsWhenTheDiskFails) {
@@ -240,7 +240,7 @@ void append_with_snapshots(QuorumWorld& world) {
   for (int i = 0; i < 400; ++i) {
     ASSERT_TRUE(world.append());
     world.settle();
-    if (!world.quorum().snapshot_is_due()) continue;
+    if (!world.quorum().snapshots().is_due()) continue;
     const auto written = world.snapshot();
     ASSERT_TRUE(written) << written.error().message();
     ++snapshots;
@@ -274,7 +274,7 @@ TEST(MetadataSnapshots, AreDroppedIfTheirDownloadEndsAfterAnElection) {
 
   for (const std::string& path : world.disk().paths()) {
     const auto name = parse_snapshot_name(path.substr(path.rfind('/') + 1));
-    if (name) world.quorum().snapshot_arrived(name->id, world.disk().content(path));
+    if (name) world.quorum().replicas().snapshot_arrived(name->id, world.disk().content(path));
   }
   world.settle();
 
@@ -338,7 +338,7 @@ TEST(MetadataSnapshots, StayWhileAReplicaReadsThem) {
   const storage::OffsetAndEpoch id = *world.quorum().log().latest_snapshot();
 
   for (std::uint64_t position = 0; position < 5; ++position) {
-    ASSERT_TRUE(world.quorum().read_snapshot(id, position, 1).run_inline());
+    ASSERT_TRUE(world.quorum().replicas().read_snapshot(id, position, 1).run_inline());
     world.clock().advance(MetadataLog::kSnapshotHold / 2);
     ASSERT_NO_FATAL_FAILURE(add_snapshot(world));
     EXPECT_LE(world.quorum().log().start_offset(), id.offset);
@@ -357,7 +357,7 @@ TEST(MetadataSnapshots, AreNotKeptForEverByAReader) {
   const storage::OffsetAndEpoch id = *world.quorum().log().latest_snapshot();
 
   for (int i = 0; i < 2; ++i) {
-    ASSERT_TRUE(world.quorum().read_snapshot(id, 0, 1).run_inline());
+    ASSERT_TRUE(world.quorum().replicas().read_snapshot(id, 0, 1).run_inline());
     ASSERT_NO_FATAL_FAILURE(add_snapshot(world));
     world.clock().advance(MetadataLog::kSnapshotHoldMax);
   }
@@ -387,12 +387,12 @@ TEST(MetadataSnapshots, AreRefusedWhereTheLogHasNoBatchEnd) {
   ASSERT_TRUE(world.append(5));
   world.settle();
   const auto error = [&](std::int64_t offset, int epoch) {
-    return world.quorum().write_snapshot({Offset{offset}, Epoch{epoch}}, 0, {}).run_inline().error();
+    return world.quorum().snapshots().write({Offset{offset}, Epoch{epoch}}, 0, {}).run_inline().error();
   };
   EXPECT_EQ(error(5, 1), QuorumErrc::invalid_snapshot);  // Within the batch [3, 8).
   EXPECT_EQ(error(9, 1), QuorumErrc::invalid_snapshot);  // Above the high watermark.
   EXPECT_EQ(error(8, 2), QuorumErrc::invalid_snapshot);  // Another's past.
-  EXPECT_TRUE(world.quorum().write_snapshot({Offset{8}, Epoch{1}}, 0, {}).run_inline());
+  EXPECT_TRUE(world.quorum().snapshots().write({Offset{8}, Epoch{1}}, 0, {}).run_inline());
   EXPECT_EQ(error(8, 1), QuorumErrc::invalid_snapshot);  // There already.
 }
 
@@ -400,9 +400,9 @@ TEST(MetadataSnapshots, AreDueByTimeToo) {
   QuorumWorld world;
   world.format();
   ASSERT_TRUE(world.start());
-  EXPECT_FALSE(world.quorum().snapshot_is_due());
+  EXPECT_FALSE(world.quorum().snapshots().is_due());
   world.clock().advance(std::chrono::hours{1});
-  EXPECT_TRUE(world.quorum().snapshot_is_due());
+  EXPECT_TRUE(world.quorum().snapshots().is_due());
 }
 
 // Power fails at every single operation of an election, appends and snapshots: nothing acknowledged is lost, and no
@@ -450,7 +450,7 @@ TEST(MetadataQuorumCrash, LosesNothingOverManyLives) {
         if (random() % 3 == 0) world.settle();
         world.clock().advance(std::chrono::milliseconds{random() % 1000});
         alive = alive && world.is_running();
-        if (alive && world.quorum().snapshot_is_due()) alive = world.snapshot().has_value();
+        if (alive && world.quorum().snapshots().is_due()) alive = world.snapshot().has_value();
       }
       world.crash();
     }

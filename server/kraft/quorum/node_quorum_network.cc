@@ -41,7 +41,7 @@ void NodeQuorumNetwork::send(storage::SendRequest request, std::vector<storage::
   const auto address = address_of(request.to, endpoints);
   // A bootstrap server that is being asked already is usually the leader, which would send the same records twice.
   if (!address || (request.to < NodeId{0} && clients_.of(*address).is_busy()))
-    return quorum_.request_failed(request.to);
+    return quorum_.replicas().request_failed(request.to);
   shard_.tasks().spawn("request to " + address->to_string(), exchange(*address, std::move(request)));
 }
 
@@ -76,7 +76,7 @@ Task<void> NodeQuorumNetwork::exchange(NodeAddress address, storage::Answered an
   const auto received = co_await clients.of(address).call<Response>(request, settings_.request_timeout);
   if (!received) {
     failed_.insert(answered.from);
-    quorum_.request_failed(answered.from);
+    quorum_.replicas().request_failed(answered.from);
     if (received.error().code == NodeErrc::closed_by_us) co_return;
     note_failure(address, received.error().message);
     co_return co_await look_for_leader(std::move(address), answered.from);
@@ -97,7 +97,7 @@ Task<void> NodeQuorumNetwork::exchange(NodeAddress address, storage::Answered an
   }
   auto response = read_response(received->message);
   check_for_successor(response.leader);
-  quorum_.responded(answered, std::move(response), std::move(records));
+  quorum_.replicas().responded(answered, std::move(response), std::move(records));
 }
 
 // A leader that has lost its disk is named in the same way, until the next election.  That can take any time without a
@@ -127,13 +127,13 @@ void NodeQuorumNetwork::close() {
 Task<void> NodeQuorumNetwork::look_for_leader(NodeAddress address, NodeId leader) {
   if (!settings_.detects_ended_processes || quorum_.leader_id() != leader) co_return;
   const bool is_there = co_await may_listen(std::move(address), pool_, settings_.request_timeout);
-  if (!is_there) quorum_.process_ended(leader);
+  if (!is_there) quorum_.replicas().process_ended(leader);
 }
 
 void NodeQuorumNetwork::fetch_snapshot(storage::FetchSnapshot request, std::vector<storage::Endpoint> endpoints,
                                        Epoch epoch) {
   const auto address = address_of(request.from, endpoints);
-  if (!address) return quorum_.snapshot_failed(request.id);
+  if (!address) return quorum_.replicas().snapshot_failed(request.id);
   download_.start({request.from, *address, request.id, epoch});
 }
 

@@ -40,7 +40,7 @@ class QuorumCluster::Replica final : public MetadataListener, public QuorumNetwo
   }
 
   void start() {
-    MetadataQuorum::Params params;
+    QuorumParams params;
     params.log.directory = kDirectory;
     params.log.segment_bytes = 2000;
     params.log.max_retention_bytes = 4000;
@@ -55,9 +55,9 @@ class QuorumCluster::Replica final : public MetadataListener, public QuorumNetwo
     has_ended = false;
     state.clear();
     epoch_led.reset();
-    quorum->set_network(*this);
-    quorum->set_waker([this] { is_woken_ = true; });
-    quorum->add_listener(*this);
+    quorum->hooks().network = this;
+    quorum->hooks().wake = [this] { is_woken_ = true; };
+    quorum->replay().add_listener(*this);
     cluster_.tasks_.spawn("quorum", run(*this));
     settle();
   }
@@ -225,7 +225,7 @@ bool QuorumCluster::run_until(const std::function<bool()>& done, milliseconds ti
 void QuorumCluster::fail(const Sending& sending) {
   messages_.emplace(clock_.now() + kConnectionTimeout, [this, sending] {
     Replica& sender = *replicas_[sending.from];
-    if (sender.quorum && sender.life == sending.from_life) sender.quorum->request_failed(sending.request.to);
+    if (sender.quorum && sender.life == sending.from_life) sender.quorum->replicas().request_failed(sending.request.to);
   });
 }
 
@@ -234,8 +234,8 @@ void QuorumCluster::refuse(const Sending& sending) {
   post([this, sending] {
     Replica& sender = *replicas_[sending.from];
     if (!sender.quorum || sender.life != sending.from_life) return;
-    sender.quorum->request_failed(sending.request.to);
-    sender.quorum->process_ended(sending.request.to);
+    sender.quorum->replicas().request_failed(sending.request.to);
+    sender.quorum->replicas().process_ended(sending.request.to);
   });
 }
 
@@ -256,11 +256,11 @@ Task<void> QuorumCluster::serve(QuorumCluster& cluster, Sending sending, std::si
   if (const auto* request = std::get_if<storage::QuorumFetchRequest>(&sending.request.request)) {
     const MetadataQuorum* const sender = cluster.replicas_[sending.from]->quorum.get();
     const Offset known = sender != nullptr ? sender->high_watermark() : Offset{0};
-    auto fetched = co_await quorum.fetch(*request, known, cluster.clock_.now() + kFetchWait);
+    auto fetched = co_await quorum.replicas().fetch(*request, known, cluster.clock_.now() + kFetchWait);
     response = std::move(fetched.response);
     records = std::move(fetched.records);
   } else {
-    response = co_await quorum.receive(sending.request.request);
+    response = co_await quorum.replicas().receive(sending.request.request);
   }
   if (cluster.is_lost(to, sending.from)) {
     cluster.fail(sending);
@@ -269,7 +269,7 @@ Task<void> QuorumCluster::serve(QuorumCluster& cluster, Sending sending, std::si
   cluster.post([&cluster, sending, response = std::move(response), records = std::move(records)] {
     Replica& sender = *cluster.replicas_[sending.from];
     if (!sender.quorum || sender.life != sending.from_life) return;
-    sender.quorum->responded({sending.request.to, sending.request.number}, response, records);
+    sender.quorum->replicas().responded({sending.request.to, sending.request.number}, response, records);
   });
 }
 
@@ -279,7 +279,7 @@ Task<void> QuorumCluster::serve_snapshot(QuorumCluster& cluster, std::size_t fro
   bool is_whole = false;
   while (cluster.is_running(to) && !is_whole) {
     constexpr std::uint64_t kPartBytes = 100;
-    const auto part = co_await cluster.replicas_[to]->quorum->read_snapshot(id, bytes.size(), kPartBytes);
+    const auto part = co_await cluster.replicas_[to]->quorum->replicas().read_snapshot(id, bytes.size(), kPartBytes);
     if (!part) break;
     bytes.insert(bytes.end(), part->bytes.begin(), part->bytes.end());
     is_whole = bytes.size() == part->size_bytes;
@@ -287,9 +287,9 @@ Task<void> QuorumCluster::serve_snapshot(QuorumCluster& cluster, std::size_t fro
   Replica& follower = *cluster.replicas_[from];
   if (!follower.quorum || follower.life != from_life) co_return;
   if (is_whole && !cluster.is_lost(to, from)) {
-    follower.quorum->snapshot_arrived(id, std::move(bytes));
+    follower.quorum->replicas().snapshot_arrived(id, std::move(bytes));
   } else {
-    follower.quorum->snapshot_failed(id);
+    follower.quorum->replicas().snapshot_failed(id);
   }
 }
 
@@ -299,14 +299,14 @@ bool QuorumCluster::append() {
   Replica& replica = *replicas_[*leader_index];
   std::vector<OwnedBytes> frames;
   frames.push_back(frame_of(++last_number_));
-  const auto range = replica.quorum->append(*replica.epoch_led, std::move(frames), true);
+  const auto range = replica.quorum->leader().append(*replica.epoch_led, std::move(frames), true);
   if (!range) return false;
   tasks_.spawn("acknowledge", acknowledge(*this, *leader_index, range->end_offset, last_number_));
   return true;
 }
 
 Task<void> QuorumCluster::acknowledge(QuorumCluster& cluster, std::size_t leader, Offset end, int number) {
-  const auto committed = co_await cluster.replicas_[leader]->quorum->committed(end);
+  const auto committed = co_await cluster.replicas_[leader]->quorum->leader().committed(end);
   if (committed) cluster.acknowledged_.insert(number);
 }
 
@@ -315,7 +315,7 @@ bool QuorumCluster::snapshot(std::size_t index) {
   std::vector<OwnedBytes> frames;
   frames.reserve(replica.state.size());
   for (const int number : replica.state) frames.push_back(frame_of(number));
-  auto writing = replica.quorum->write_snapshot(replica.state_id, clock_.wall_ms(), std::move(frames));
+  auto writing = replica.quorum->snapshots().write(replica.state_id, clock_.wall_ms(), std::move(frames));
   return writing.run_inline().has_value();
 }
 

@@ -12,7 +12,7 @@ class QuorumDriver final : private TurnEnd, private Timer {
  public:
   // Both outlive this object.
   QuorumDriver(Shard& shard, MetadataQuorum& quorum) : shard_(shard), quorum_(quorum) {
-    quorum_.set_waker([this] { shard_.at_turn_end(*this); });
+    quorum_.hooks().wake = [this] { shard_.at_turn_end(*this); };
   }
   ~QuorumDriver() override { shard_.forget(*this); }
 

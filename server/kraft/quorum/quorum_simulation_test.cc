@@ -20,8 +20,8 @@ QuorumWorld::QuorumWorld(std::uint64_t seed, std::int64_t record_bytes_between_s
 
 QuorumWorld::~QuorumWorld() { take_down(); }
 
-MetadataQuorum::Params QuorumWorld::params() const {
-  MetadataQuorum::Params params;
+QuorumParams QuorumWorld::params() const {
+  QuorumParams params;
   params.log.directory = kDirectory;
   params.log.segment_bytes = 2000;
   params.log.max_retention_bytes = 4000;
@@ -48,8 +48,8 @@ bool QuorumWorld::start() {
   quorum_ = std::move(*opened);
   ended_.reset();
   state_.clear();
-  quorum_->set_waker([this] { woken_ = true; });
-  quorum_->add_listener(*this);
+  quorum_->hooks().wake = [this] { woken_ = true; };
+  quorum_->replay().add_listener(*this);
   tasks_.spawn("quorum", run(*this));
   settle();
   return is_running();
@@ -99,13 +99,13 @@ Result<AppendedRange> QuorumWorld::append(int count, bool atomic) {
     numbers.push_back(++last_number_);
     frames.push_back(frame_of(last_number_));
   }
-  const auto range = quorum_->append(led_.back(), std::move(frames), atomic);
+  const auto range = quorum_->leader().append(led_.back(), std::move(frames), atomic);
   if (range) tasks_.spawn("acknowledge", acknowledge(*this, *range, std::move(numbers)));
   return range;
 }
 
 Task<void> QuorumWorld::acknowledge(QuorumWorld& world, AppendedRange range, std::vector<int> numbers) {
-  const auto committed = co_await world.quorum_->committed(range.end_offset);
+  const auto committed = co_await world.quorum_->leader().committed(range.end_offset);
   if (committed) world.acknowledged_.insert(numbers.begin(), numbers.end());
 }
 
@@ -118,7 +118,7 @@ Result<void> QuorumWorld::snapshot() {
 Task<void> QuorumWorld::take_snapshot(QuorumWorld& world, Result<void>& result) {
   std::vector<OwnedBytes> frames;
   for (const int number : world.state_) frames.push_back(frame_of(number));
-  result = co_await world.quorum_->write_snapshot(world.state_id_, world.state_timestamp_ms_, std::move(frames));
+  result = co_await world.quorum_->snapshots().write(world.state_id_, world.state_timestamp_ms_, std::move(frames));
 }
 
 std::string QuorumWorld::problem() const {

@@ -63,7 +63,7 @@ class QuorumWorld : public MetadataListener {
   static Task<void> run(QuorumWorld& world);
   static Task<void> acknowledge(QuorumWorld& world, AppendedRange range, std::vector<int> numbers);
   static Task<void> take_snapshot(QuorumWorld& world, Result<void>& result);
-  MetadataQuorum::Params params() const;
+  QuorumParams params() const;
   void take_down();
 
   storage::FaultyDisk disk_;

@@ -61,12 +61,12 @@ Task<void> SnapshotDownload::run() {
     log_info("Fetched a snapshot of the metadata", field("from", source.address.to_string()),
              field("end_offset", source.id.offset.value), field("bytes", bytes_.size()));
     started_.reset();
-    quorum_.snapshot_arrived(source.id, std::exchange(bytes_, {}));
+    quorum_.replicas().snapshot_arrived(source.id, std::exchange(bytes_, {}));
     co_return;
   }
   log_warn("Failed to fetch a snapshot of the metadata: trying again", field("from", source.address.to_string()),
            field("end_offset", source.id.offset.value), field("position", bytes_.size()), field("error", failure_));
-  quorum_.snapshot_failed(source.id);
+  quorum_.replicas().snapshot_failed(source.id);
 }
 
 Task<SnapshotDownload::Step> SnapshotDownload::fetch_part(Source source) {
@@ -97,7 +97,7 @@ Task<SnapshotDownload::Step> SnapshotDownload::fetch_part(Source source) {
     co_return Step::failed;
   }
   bytes_.insert(bytes_.end(), records.begin(), records.end());
-  quorum_.part_arrived(source.node);
+  quorum_.replicas().part_arrived(source.node);
   co_return end == part.size ? Step::complete : Step::more;
 }
 

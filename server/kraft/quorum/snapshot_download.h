@@ -33,7 +33,7 @@ class SnapshotDownload {
   SnapshotDownload(MetadataQuorum& quorum, NodeClients& clients, Settings settings)
       : quorum_(quorum), clients_(clients), settings_(std::move(settings)) {}
 
-  // Ends with MetadataQuorum::snapshot_arrived() or snapshot_failed().  It takes the place of a download in progress.
+  // Ends with QuorumReplicas::snapshot_arrived() or snapshot_failed().  It takes the place of a download in progress.
   void start(Source source);
   // Frees the bytes of a failed download, because the leader sends records now.
   void abandon();

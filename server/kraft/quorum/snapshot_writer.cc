@@ -19,7 +19,7 @@ Task<void> SnapshotWriter::write(const MetadataImage& image, storage::OffsetAndE
     co_return;
   }
   const Troubles::Attempt attempt(Job::metadata_snapshot, "");
-  const auto written = co_await quorum_.write_snapshot(end, timestamp_ms, image.to_records());
+  const auto written = co_await quorum_.snapshots().write(end, timestamp_ms, image.to_records());
   troubles().set(Job::metadata_snapshot, "", written ? "" : written.error().message());
   if (written) {
     log_info("Wrote a snapshot of the metadata", field("end_offset", end.offset.value),

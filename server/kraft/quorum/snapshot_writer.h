@@ -12,7 +12,7 @@ class SnapshotWriter {
   // Both outlive this object.
   SnapshotWriter(MetadataQuorum& quorum, const Clock& clock) : quorum_(quorum), clock_(clock) {}
 
-  bool is_due() const { return quorum_.snapshot_is_due() && next_attempt_ <= clock_.now(); }
+  bool is_due() const { return quorum_.snapshots().is_due() && next_attempt_ <= clock_.now(); }
 
   // `image` is the committed state below `end`.  `timestamp_ms` is that of its last batch.
   Task<void> write(const MetadataImage& image, storage::OffsetAndEpoch end, std::int64_t timestamp_ms);

@@ -12,7 +12,7 @@ TEST(SnapshotWriter, WaitsBrieflyAndLogsNoErrorIfTheImageIsThatOfTheLatestSnapsh
   node.format();
   ASSERT_TRUE(node.start());
   const storage::OffsetAndEpoch end{Offset{3}, Epoch{1}};
-  ASSERT_TRUE(node.quorum().write_snapshot(end, 0, {}).run_inline());
+  ASSERT_TRUE(node.quorum().snapshots().write(end, 0, {}).run_inline());
   ASSERT_TRUE(node.append());
   node.settle();
   SnapshotWriter writer(node.quorum(), node.clock());

@@ -27,7 +27,7 @@ class TransferWatch final : private Timer {
     shard.timers().arm(*this, shard.clock().now() + timeout_ / kChecksPerTimeout + std::chrono::milliseconds{1});
   }
   void fired() override {
-    if (client_.extend_while_receiving(timeout_)) quorum_.part_arrived(from_);
+    if (client_.extend_while_receiving(timeout_)) quorum_.replicas().part_arrived(from_);
     check_later();
   }
 

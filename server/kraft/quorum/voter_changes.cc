@@ -46,11 +46,11 @@ const storage::Endpoint* default_endpoint(const storage::Voter& voter, const Vot
 // Returns why no change may begin now.
 Refusal check_is_settled(const MetadataQuorum& quorum) {
   if (!quorum.is_leader()) return error(ErrorCode::NOT_LEADER_OR_FOLLOWER);
-  if (quorum.is_probing_voter())
+  if (quorum.leader().is_probing_voter())
     return error(ErrorCode::REQUEST_TIMED_OUT, "Another change of the voters is in progress: try again");
-  if (!quorum.has_committed_epoch())
+  if (!quorum.leader().has_committed_epoch())
     return error(ErrorCode::REQUEST_TIMED_OUT, "The leader has not committed a record of its epoch yet: try again");
-  if (!quorum.has_committed_voters())
+  if (!quorum.leader().has_committed_voters())
     return error(ErrorCode::REQUEST_TIMED_OUT, "The last change of the voters is not committed yet: try again");
   return std::nullopt;
 }
@@ -107,7 +107,7 @@ Task<bool> wait_until_caught_up(MetadataQuorum& quorum, storage::ReplicaKey repl
   while (quorum.is_leader() && !has_caught_up(quorum, replica)) {
     const Instant now = quorum.clock().now();
     if (deadline <= now) co_return false;
-    const bool is_running = co_await quorum.wait_for_progress(now + kCatchUpInterval);
+    const bool is_running = co_await quorum.replicas().wait_for_progress(now + kCatchUpInterval);
     if (!is_running) co_return false;
   }
   co_return true;
@@ -117,20 +117,20 @@ Task<bool> wait_until_caught_up(MetadataQuorum& quorum, storage::ReplicaKey repl
 Task<VoterChange> commit(MetadataQuorum& quorum, storage::VoterSet voters, std::chrono::milliseconds timeout) {
   const Epoch epoch = quorum.epoch();
   const Instant deadline = quorum.clock().now() + timeout;
-  const auto range = quorum.append_voters(voters);
+  const auto range = quorum.leader().append_voters(voters);
   if (!range) co_return error(ErrorCode::NOT_LEADER_OR_FOLLOWER);
   for (bool is_running = true;;) {
     if (range->end_offset <= quorum.high_watermark() && quorum.voters() == voters) co_return error(ErrorCode::NONE);
     if (!is_running || !quorum.is_leader() || quorum.epoch() != epoch) break;
     if (deadline <= quorum.clock().now())
       co_return error(ErrorCode::REQUEST_TIMED_OUT, "The new voters were not committed in time, but may still be");
-    is_running = co_await quorum.wait_for_progress(deadline);
+    is_running = co_await quorum.replicas().wait_for_progress(deadline);
   }
   co_return error(ErrorCode::NOT_LEADER_OR_FOLLOWER);
 }
 
 VoterChange append(MetadataQuorum& quorum, const storage::VoterSet& voters) {
-  return error(quorum.append_voters(voters) ? ErrorCode::NONE : ErrorCode::NOT_LEADER_OR_FOLLOWER);
+  return error(quorum.leader().append_voters(voters) ? ErrorCode::NONE : ErrorCode::NOT_LEADER_OR_FOLLOWER);
 }
 
 }  // namespace
@@ -141,7 +141,7 @@ Task<VoterChange> add_voter(MetadataQuorum& quorum, VoterRules rules, storage::V
   for (;;) {
     if (auto refusal = check_may_add(quorum, rules, voter)) co_return std::move(*refusal);
     storage::Endpoint endpoint = *default_endpoint(voter, rules);
-    const ProbedVoter probed = co_await quorum.probe_voter(std::move(endpoint));
+    const ProbedVoter probed = co_await quorum.leader().probe_voter(std::move(endpoint));
     if (auto refusal = check_may_add(quorum, rules, voter)) co_return std::move(*refusal);
     if (auto refusal = check_response(quorum, voter.key, probed)) co_return logged(quorum, std::move(*refusal));
     voter.kraft_versions = probed.kraft_versions;
@@ -181,7 +181,7 @@ VoterChange update_voter(MetadataQuorum& quorum, const VoterRules& rules, storag
   const auto voters = quorum.voters().updated(voter);
   if (!voters) return error(ErrorCode::VOTER_NOT_FOUND);
   if (quorum.kraft_version() == 0) {
-    quorum.note_report(std::move(voter));
+    quorum.leader().note_report(std::move(voter));
     return {};
   }
   return *voters == quorum.voters() ? VoterChange{} : append(quorum, *voters);

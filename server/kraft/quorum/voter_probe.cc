@@ -33,7 +33,7 @@ Task<ProbedVoter> probe(std::shared_ptr<NodeDialer> dialer, storage::Endpoint en
 
 }  // namespace
 
-MetadataQuorum::VoterProbe make_voter_probe(NodeDialer dialer, std::chrono::milliseconds timeout) {
+VoterProbe make_voter_probe(NodeDialer dialer, std::chrono::milliseconds timeout) {
   return [shared = std::make_shared<NodeDialer>(std::move(dialer)), timeout](storage::Endpoint endpoint) {
     return probe(shared, std::move(endpoint), timeout);
   };

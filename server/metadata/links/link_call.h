@@ -20,6 +20,9 @@ namespace muir::server {
 inline constexpr std::int8_t kLinkResourceType = 76;
 inline constexpr std::size_t kLinkBodyBytesMax = 64 << 20;
 inline constexpr std::string_view kLinkChangeVerb = "change";  // Only controllers serve it.
+// Released nodes have no error code for a call that they do not know, so these texts are part of the protocol.
+inline constexpr std::string_view kUnknownToBroker = "A broker does not serve this request about a link.";
+inline constexpr std::string_view kUnknownToController = "Send requests about links to a broker.";
 
 struct LinkCall {
   std::string link;

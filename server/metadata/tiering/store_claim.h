@@ -9,7 +9,6 @@
 namespace muir::server {
 
 inline constexpr std::string_view kClusterFolders = "muir-clusters/";
-inline constexpr const char* kReleasedStore = "the objects were released by `muir tiered release`";
 
 // Says which objects of a store a cluster uses, and under which name it may own them (ADR 141).
 struct StoreClaim {
@@ -18,6 +17,7 @@ struct StoreClaim {
     Standing standing = Standing::unmarked;
     std::string reason;  // Empty for the owner.
     bool has_other_owner = false;
+    bool is_released = false;
   };
 
   // `restored_mark` is empty unless the cluster is restored.

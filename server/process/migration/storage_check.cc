@@ -115,7 +115,7 @@ std::optional<StorageDirectories> open_directories(const BrokerConfig& config, F
 // Runs the steps of SharedServer::open_quorum().  Returns whether the metadata could be read.
 bool read_metadata(const BrokerConfig& config, const Uuid& directory_id, StoredCluster& cluster, Findings& findings) {
   storage::DryRunDisk disk;
-  const auto params = MetadataQuorum::Params::from(config, directory_id);
+  const auto params = QuorumParams::from(config, directory_id);
   const std::string& subject = params.log.directory;
   const auto fail = [&](std::string_view what, const Error& error) {
     findings.add(

@@ -142,7 +142,7 @@ ConfigError unknown_key(std::string_view key, const std::map<std::string_view, R
   known.reserve(readers.size());
   for (const auto& [name, reader] : readers) known.push_back(name);
   const auto closest = closest_name(key, known);
-  return invalid_config(fmt::format("Unknown setting {} of a tenant{}", key,
+  return unknown_setting(fmt::format("Unknown setting {} of a tenant{}", key,
                                     closest ? fmt::format(" (did you mean {}?)", *closest) : ""));
 }
 
@@ -191,11 +191,11 @@ ConfigResult<TenantSettings> TenantSettings::parse(std::string_view name, const 
 ConfigResult<> check_tenant_key(const std::string& key) {
   if (key.starts_with(kTopicDefault) && !TopicPolicy::has_key(key)) {
     if (find_topic_key(key.substr(kTopicDefault.size())) != nullptr) return {};
-    return invalid_config(fmt::format("Unknown setting {} of a tenant: a topic has no such key", key));
+    return unknown_setting(fmt::format("Unknown setting {} of a tenant: a topic has no such key", key));
   }
   // Each part of the settings checks a key before its value.
   const auto parsed = TenantSettings::parse("any", {{key, ""}});
-  if (!parsed && parsed.error().message.starts_with("Unknown ")) return parsed.error();
+  if (!parsed && parsed.error().is_of_unknown_key) return parsed.error();
   return {};
 }
 

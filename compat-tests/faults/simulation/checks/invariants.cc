@@ -115,7 +115,7 @@ void Invariants::check_voters(const server::MetadataQuorum& quorum, bool is_new_
   if (cluster_.voters != quorum.voters()) {
     std::vector<NodeId> changed;
     std::ranges::set_symmetric_difference(cluster_.voters.ids(), quorum.voters().ids(), std::back_inserter(changed));
-    const bool is_early = !quorum.has_committed_epoch() || quorum.high_watermark() <= voters_offset_;
+    const bool is_early = !quorum.leader().has_committed_epoch() || quorum.high_watermark() <= voters_offset_;
     const std::string event =
         fmt::format("{} has the voters {}", this_process().name(), list_nodes(quorum.voters().ids()));
     if (!is_new_leader && (changed.size() > 1 || (is_early && !changed.empty())))
@@ -124,7 +124,7 @@ void Invariants::check_voters(const server::MetadataQuorum& quorum, bool is_new_
     cluster_.voters = quorum.voters();
   }
   voters_offset_ = quorum.voters_offset().value_or(kNoOffset);
-  cluster_.are_voters_committed = quorum.has_committed_epoch() && quorum.has_committed_voters();
+  cluster_.are_voters_committed = quorum.leader().has_committed_epoch() && quorum.leader().has_committed_voters();
 }
 
 void Invariants::check_image(const server::MetadataImagePtr& image) {

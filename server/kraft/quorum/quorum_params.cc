@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "server/config/broker_config.h"
-#include "server/kraft/quorum/metadata_quorum.h"
+#include "server/kraft/quorum/quorum_core.h"
 #include "server/runtime/host_lookup.h"
 
 namespace muir::server {
@@ -22,7 +22,7 @@ storage::VoterSet static_voters(const BrokerConfig& config) {
 
 }  // namespace
 
-MetadataQuorum::Params MetadataQuorum::Params::from(const BrokerConfig& config, const Uuid& metadata_directory_id) {
+QuorumParams QuorumParams::from(const BrokerConfig& config, const Uuid& metadata_directory_id) {
   Params params;
   auto& log = params.log;
   log.directory = config.metadata_log_dir + "/__cluster_metadata-0";
