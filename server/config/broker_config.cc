@@ -201,4 +201,8 @@ std::optional<std::string> BrokerConfig::value(std::string_view name) const {
 
 std::int64_t BrokerConfig::number(std::string_view key) const { return std::stoll(value(key).value()); }
 
+bool has_schema_registry(const BrokerConfig& config) {
+  return equals_ignoring_case(config.value("muir.schema.registry.enable").value_or(""), "true");
+}
+
 }  // namespace muir::server

@@ -249,4 +249,6 @@ struct BrokerConfig {
   std::vector<std::string> warnings_;
 };
 
+bool has_schema_registry(const BrokerConfig& config);
+
 }  // namespace muir::server

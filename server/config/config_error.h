@@ -33,7 +33,9 @@ using ConfigMap = std::map<std::string, std::string, std::less<>>;
 inline ConfigError invalid_config(std::string message) {
   return {ConfigError::Kind::invalid_config, std::move(message)};
 }
-inline ConfigError unknown_setting(std::string message) { return {ConfigError::Kind::invalid_config, std::move(message), true}; }
+inline ConfigError unknown_setting(std::string message) {
+  return {ConfigError::Kind::invalid_config, std::move(message), true};
+}
 inline ConfigError invalid_request(std::string message) {
   return {ConfigError::Kind::invalid_request, std::move(message)};
 }

@@ -6,6 +6,8 @@
 
 #include "server/config/config_text.h"
 #include "server/config/key_table.h"
+#include "server/config/sasl_listener.h"
+#include "server/config/sasl_strimzi.h"
 
 namespace muir::server {
 namespace {
@@ -84,6 +86,17 @@ ConfigResult<> read_inter_broker(const KeyValues& values, bool protocol_given, B
       config.inter_broker_listener_name));
 }
 
+// What brokers log in to each other with must be among what they let in.
+ConfigResult<> check_inter_broker_mechanism(const KeyValues& values, const BrokerConfig& config) {
+  const auto listener = config.sasl_of_listener.find(config.inter_broker_listener_name);
+  if (listener == config.sasl_of_listener.end()) return {};
+  if (listener->second->find(values.text("sasl.mechanism.inter.broker.protocol")) != nullptr) return {};
+  return invalid_config(
+      "requirement failed: sasl.mechanism.inter.broker.protocol must be included in sasl.enabled.mechanisms when SASL "
+      "is "
+      "used for inter-broker communication");
+}
+
 }  // namespace
 
 ConfigResult<> read_listeners(const KeyValues& values, bool protocol_map_given, bool inter_broker_protocol_given,
@@ -123,6 +136,20 @@ ConfigResult<> read_listener_overrides(const ConfigMap& effective, BrokerConfig&
     config.max_connections_of_listener[listener] = std::get<std::int32_t>(*value);
   }
   return {};
+}
+
+ConfigResult<> read_sasl_listeners(const KeyValues& values, const ConfigMap& effective, BrokerConfig& config,
+                                   std::vector<std::string>& warnings) {
+  // Where the keys of a token issuer come from says nobody but the operator's own file (CVE-2025-27817).
+  const ConfigMap& file = config.given().empty() ? effective : config.given();
+  if (auto strimzi = check_strimzi_keys(effective, file); !strimzi) return strimzi;
+  for (const Endpoint& endpoint : config.listeners) {
+    if (!speaks_sasl(endpoint.security_protocol)) continue;
+    auto listener = read_sasl_listener(values, effective, file, endpoint, warnings);
+    if (!listener) return listener.error();
+    config.sasl_of_listener[endpoint.listener_name] = std::make_shared<const SaslListenerConfig>(std::move(*listener));
+  }
+  return check_inter_broker_mechanism(values, config);
 }
 
 }  // namespace muir::server

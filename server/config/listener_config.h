@@ -13,4 +13,8 @@ ConfigResult<> read_listeners(const KeyValues& values, bool protocol_map_given, 
 // Fills max_connections_of_listener, and checks every listener.name.*.<key> by the row of <key>.
 ConfigResult<> read_listener_overrides(const ConfigMap& effective, BrokerConfig& config);
 
+// Fills config.sasl_of_listener for every listener that speaks SASL.
+ConfigResult<> read_sasl_listeners(const KeyValues& values, const ConfigMap& effective, BrokerConfig& config,
+                                   std::vector<std::string>& warnings);
+
 }  // namespace muir::server

@@ -140,9 +140,11 @@ ConfigResult<std::vector<std::string>> enabled_mechanisms(const KeyValues& value
   return names;
 }
 
-ConfigResult<SaslListenerConfig> read_listener(const KeyValues& values, const ConfigMap& effective,
-                                               const ConfigMap& file, const Endpoint& endpoint,
-                                               std::vector<std::string>& warnings) {
+}  // namespace
+
+ConfigResult<SaslListenerConfig> read_sasl_listener(const KeyValues& values, const ConfigMap& effective,
+                                                    const ConfigMap& file, const Endpoint& endpoint,
+                                                    std::vector<std::string>& warnings) {
   SaslListenerConfig listener;
   const ListenerKeys keys(effective, endpoint.listener_name), file_keys(file, endpoint.listener_name);
   listener.failure_delay = values.milliseconds("connection.failed.authentication.delay.ms");
@@ -154,33 +156,6 @@ ConfigResult<SaslListenerConfig> read_listener(const KeyValues& values, const Co
     if (!read) return read.error();
   }
   return listener;
-}
-
-// What brokers log in to each other with must be among what they let in.
-ConfigResult<> check_inter_broker(const KeyValues& values, const BrokerConfig& config) {
-  const auto listener = config.sasl_of_listener.find(config.inter_broker_listener_name);
-  if (listener == config.sasl_of_listener.end()) return {};
-  if (listener->second->find(values.text("sasl.mechanism.inter.broker.protocol")) != nullptr) return {};
-  return invalid_config(
-      "requirement failed: sasl.mechanism.inter.broker.protocol must be included in sasl.enabled.mechanisms when SASL "
-      "is "
-      "used for inter-broker communication");
-}
-
-}  // namespace
-
-ConfigResult<> read_sasl_listeners(const KeyValues& values, const ConfigMap& effective, BrokerConfig& config,
-                                   std::vector<std::string>& warnings) {
-  // Where the keys of a token issuer come from says nobody but the operator's own file (CVE-2025-27817).
-  const ConfigMap& file = config.given().empty() ? effective : config.given();
-  if (auto strimzi = check_strimzi_keys(effective, file); !strimzi) return strimzi;
-  for (const Endpoint& endpoint : config.listeners) {
-    if (!speaks_sasl(endpoint.security_protocol)) continue;
-    auto listener = read_listener(values, effective, file, endpoint, warnings);
-    if (!listener) return listener.error();
-    config.sasl_of_listener[endpoint.listener_name] = std::make_shared<const SaslListenerConfig>(std::move(*listener));
-  }
-  return check_inter_broker(values, config);
 }
 
 }  // namespace muir::server

@@ -15,7 +15,7 @@
 #include "auth/sasl/kerberos_short_namer.h"
 #include "auth/sasl/key_ring.h"
 #include "auth/sasl/plain_exchange.h"
-#include "server/config/broker_config.h"
+#include "server/config/endpoint.h"
 #include "server/config/key_values.h"
 
 namespace muir::server {
@@ -59,10 +59,11 @@ struct SaslListenerConfig {
   }
 };
 
-// Fills config.sasl_of_listener for every listener that speaks SASL.  Fails with Kind::unprotected on a mechanism that
-// this version does not have, and on a sasl.jaas.config that cannot be what its mechanism needs; passwords are in no
-// error.  `warnings` gets a line for what is allowed and unsafe.
-ConfigResult<> read_sasl_listeners(const KeyValues& values, const ConfigMap& effective, BrokerConfig& config,
-                                   std::vector<std::string>& warnings);
+// Reads the SASL settings of one listener.  `file` has the keys of the operator's own file.  Fails with
+// Kind::unprotected on an unknown mechanism, and on a sasl.jaas.config that does not fit its mechanism; no error has a
+// password.  `warnings` gets a line for what is allowed and unsafe.
+ConfigResult<SaslListenerConfig> read_sasl_listener(const KeyValues& values, const ConfigMap& effective,
+                                                    const ConfigMap& file, const Endpoint& endpoint,
+                                                    std::vector<std::string>& warnings);
 
 }  // namespace muir::server

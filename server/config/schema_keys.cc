@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "server/config/broker_config.h"
+#include "server/config/config_text.h"
 #include "wire/base/text.h"
 
 namespace muir::server {
@@ -32,10 +32,6 @@ constexpr ConfigKey kSchemaTopicKeys[] = {
 };
 
 }  // namespace
-
-bool has_schema_registry(const BrokerConfig& config) {
-  return equals_ignoring_case(config.value("muir.schema.registry.enable").value_or(""), "true");
-}
 
 std::span<const ConfigKey> schema_topic_keys() { return kSchemaTopicKeys; }
 

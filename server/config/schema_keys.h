@@ -8,10 +8,6 @@
 
 namespace muir::server {
 
-struct BrokerConfig;
-
-bool has_schema_registry(const BrokerConfig& config);
-
 // The topic keys for the validation of records, sorted by name.  Kafka does not have them.
 std::span<const ConfigKey> schema_topic_keys();
 bool is_schema_topic_key(std::string_view name);

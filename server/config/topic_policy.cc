@@ -39,7 +39,7 @@ ConfigError unknown_topic_rule(std::string_view name, std::string_view prefix) {
   const std::size_t kind = kind_of_bound(rule);
   if (kind == kKindsOfBounds.size()) {
     return unknown_setting(fmt::format("Unknown rule {0}: use {1}min.KEY, {1}max.KEY, {1}fixed.KEY or {1}{2}", name,
-                                      prefix, kAssignmentRule));
+                                       prefix, kAssignmentRule));
   }
   std::vector<std::string_view> known{TopicPolicy::kPartitions, TopicPolicy::kReplicationFactor};
   for (const ConfigKey& key : topic_keys()) known.push_back(key.name);

@@ -47,7 +47,7 @@ Task<Response> handle(RequestContext& ctx, const wire::FetchSnapshotRequest& req
       quorum.replicas().snapshot_requested({NodeId{request.replica_id}, wanted.replica_directory_id});
     const storage::OffsetAndEpoch id{Offset{wanted.snapshot_id.end_offset}, Epoch{wanted.snapshot_id.epoch}};
     return quorum.replicas().read_snapshot(id, static_cast<std::uint64_t>(std::max<std::int64_t>(0, wanted.position)),
-                                static_cast<std::uint64_t>(std::max(1, request.max_bytes)));
+                                           static_cast<std::uint64_t>(std::max(1, request.max_bytes)));
   };
   auto part = co_await call(ctx.services().get<NodeServices>().controller_shard, read);
   if (partition.error_code != ErrorCode::NONE) co_return response;

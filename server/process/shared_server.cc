@@ -100,8 +100,7 @@ ConfigResult<> SharedServer::open_quorum() {
   bootstrap_records = std::move(*bootstrap);
   auto can_begin = check_bootstrap(disk, config->metadata_log_dir, bootstrap_records, config->is_controller);
   if (!can_begin) return can_begin;
-  auto opened =
-      MetadataQuorum::open(disk, QuorumParams::from(*config, directories.metadata_directory_id), clock);
+  auto opened = MetadataQuorum::open(disk, QuorumParams::from(*config, directories.metadata_directory_id), clock);
   if (!opened) {
     const std::string directory = config->metadata_log_dir + "/__cluster_metadata-0";
     return invalid_config(fmt::format("Cannot open the metadata log in {}: {}", directory,
@@ -116,7 +115,9 @@ ConfigResult<> SharedServer::open_quorum() {
   quorum->hooks().room_changed = [this](bool has_room) { note_disk_space(has_room); };
   auto has_voter = check_only_voter(quorum->voters(), *config, directories.metadata_directory_id);
   if (!has_voter) return has_voter;
-  quorum->hooks().check_records = [this](std::span<const ByteView> records) { return check_committed(records, config->is_controller); };
+  quorum->hooks().check_records = [this](std::span<const ByteView> records) {
+    return check_committed(records, config->is_controller);
+  };
   auto stored = check_cluster(quorum->log(), *config);
   if (!stored) return stored.error();
   stored_image = std::move(*stored);
@@ -178,7 +179,8 @@ ConfigResult<> SharedServer::open_network() {
   };
   const auto timeout = config->controller_quorum_request_timeout_ms;
   const NodeDialer::Settings of_probe{.setup_timeout = timeout, .login_timeout = timeout};
-  quorum->hooks().probe_voter = make_voter_probe(NodeDialer(controller_shard, &logins, controller_security, of_probe), timeout);
+  quorum->hooks().probe_voter =
+      make_voter_probe(NodeDialer(controller_shard, &logins, controller_security, of_probe), timeout);
   quorum->hooks().leader_changed = [this] { note_leader(); };
   quorum->hooks().report_violation = [this, limiter = LogRateLimiter()](const std::string& what) mutable {
     if (limiter.admits(clock.now()))

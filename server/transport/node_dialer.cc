@@ -66,7 +66,6 @@ Result<> send_first(Transport& socket, OwnedBytes header) {
   return ok();
 }
 
-
 Task<NodeResult<>> expect_cluster(NodeConnection& connection, std::string_view cluster_id, milliseconds timeout) {
   wire::MetadataRequest request;
   request.topics.emplace();
@@ -127,7 +126,8 @@ Task<NodeResult<std::unique_ptr<Transport>>> NodeDialer::establish(const NodeAdd
   // A node that is starting, or at a limit, closes the connection without an alert.
   const bool is_rejected = is_tls_error && shaken.error() != NetErrc::closed_by_peer;
   const std::string why = (is_tls_error ? " failed: " : ": ") + reason_of(shaken.error(), *transport);
-  NodeError error = node_error(is_rejected ? NodeErrc::login_failed : NodeErrc::unreachable, what + address.to_string() + why);
+  NodeError error =
+      node_error(is_rejected ? NodeErrc::login_failed : NodeErrc::unreachable, what + address.to_string() + why);
   error.is_of_tls_handshake = is_tls_error;
   co_return error;
 }

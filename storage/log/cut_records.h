@@ -4,7 +4,8 @@
 #include <memory>
 #include <string>
 
-#include "storage/log/log.h"
+#include "storage/log/log_open_params.h"
+#include "storage/log/log_state.h"
 
 namespace muir::storage {
 

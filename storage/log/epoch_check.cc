@@ -5,7 +5,6 @@
 
 #include "storage/log/segment_recovery.h"
 #include "storage/log/unprotected_fields.h"
-#include "wire/record/crc32c.h"
 
 namespace muir::storage {
 namespace {
@@ -61,14 +60,6 @@ Result<bool> has_epochs_before(Segment& segment, Offset end) {
 }  // namespace
 
 // The start of the first epoch rises with the log start.
-SegmentInventory::Entry checksum_of_epochs(const LeaderEpochs& epochs, Offset end) {
-  const auto& entries = epochs.entries();
-  std::string text;
-  for (const auto& [epoch, start] : entries)
-    if (start < end) text += std::to_string(epoch.value) + " " + std::to_string(text.empty() ? 0 : start.value) + "\n";
-  return {end.value, wire::crc32c(as_bytes(text))};
-}
-
 Result<bool> batches_contradict(const LeaderEpochs& epochs, const SegmentList& segments, Offset from,
                                 bool are_in_doubt) {
   const std::span entries(epochs.entries());

@@ -1,16 +1,9 @@
 #pragma once
 
 #include "storage/log/leader_epochs.h"
-#include "storage/log/segment_inventory.h"
+#include "storage/log/segment_list.h"
 
 namespace muir::storage {
-
-// The inventory has a checksum of the leader epochs before the active segment under this offset, so that a start need
-// not read old segments.
-inline constexpr Offset kEpochsInInventory{-1};
-
-// Returns that entry for the epochs that start below `end`.
-SegmentInventory::Entry checksum_of_epochs(const LeaderEpochs& epochs, Offset end);
 
 // Returns whether the batches at the starts of the epochs from `from` on, or at the end of the log, show that `epochs`
 // is wrong.  A single batch whose epoch is out of order does not, because no checksum covers that field.  If the

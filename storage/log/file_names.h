@@ -16,6 +16,10 @@ inline constexpr std::string_view kSnapshotSuffix = ".snapshot";
 inline constexpr std::string_view kDeletedSuffix = ".deleted";
 inline constexpr std::string_view kCleanedSuffix = ".cleaned";
 inline constexpr std::string_view kSwapSuffix = ".swap";
+// An empty file "<end of the gap>.gap" remembers a gap until it is filled and the indexes after it are rebuilt.
+inline constexpr std::string_view kGapSuffix = ".gap";
+// "<end of the gap>.damaged" has the bytes that were cut out, until the gap is filled or the next segment is deleted.
+inline constexpr std::string_view kDamagedSuffix = ".damaged";
 inline constexpr std::string_view kDeleteDirSuffix = "-delete";
 inline constexpr std::string_view kFutureDirSuffix = "-future";
 inline constexpr std::string_view kStrayDirSuffix = "-stray";

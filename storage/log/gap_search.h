@@ -5,7 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "storage/log/log.h"
+#include "storage/log/log_open_params.h"
+#include "storage/log/log_state.h"
 
 namespace muir::storage {
 

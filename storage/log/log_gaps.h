@@ -9,11 +9,6 @@
 
 namespace muir::storage {
 
-// An empty file "<end of the gap>.gap" remembers a gap until it is filled and the indexes after it are rebuilt.
-inline constexpr std::string_view kGapSuffix = ".gap";
-// "<end of the gap>.damaged" has the bytes that were cut out, until the gap is filled or the next segment is deleted.
-inline constexpr std::string_view kDamagedSuffix = ".damaged";
-
 // Fills the gaps of a log with batches of another replica.  Until then reads in a gap fail with
 // corrupt_segment, and the log is neither compacted nor uploaded.
 // Owner: the Log.

@@ -5,7 +5,6 @@
 
 #include "storage/log/cut_records.h"
 #include "storage/log/gap_search.h"
-#include "storage/log/log.h"
 #include "storage/log/segment_recovery.h"
 
 namespace muir::storage {

@@ -4,7 +4,6 @@
 
 #include "storage/log/errc.h"
 #include "storage/log/file_names.h"
-#include "storage/log/log_gaps.h"
 #include "storage/log/producer_replay.h"
 #include "storage/log/segment_recovery.h"
 #include "storage/log/synced_damage.h"

@@ -4,10 +4,8 @@
 #include <cerrno>
 #include <utility>
 
-#include "storage/log/epoch_check.h"
 #include "storage/log/errc.h"
 #include "storage/log/log_encryption.h"
-#include "storage/log/log_gaps.h"
 
 namespace muir::storage {
 

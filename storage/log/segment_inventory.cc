@@ -70,4 +70,12 @@ Task<Result<void>> SegmentInventory::write(Disk& disk, const std::string& direct
   co_return co_await disk.remove(path);
 }
 
+SegmentInventory::Entry checksum_of_epochs(const LeaderEpochs& epochs, Offset end) {
+  const auto& entries = epochs.entries();
+  std::string text;
+  for (const auto& [epoch, start] : entries)
+    if (start < end) text += std::to_string(epoch.value) + " " + std::to_string(text.empty() ? 0 : start.value) + "\n";
+  return {end.value, wire::crc32c(as_bytes(text))};
+}
+
 }  // namespace muir::storage

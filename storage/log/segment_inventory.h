@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "storage/log/leader_epochs.h"
 #include "storage/log/segment_list.h"
 
 namespace muir::storage {
@@ -42,5 +43,12 @@ class SegmentInventory {
  private:
   Entries stored_;
 };
+
+// The inventory has a checksum of the leader epochs before the active segment under this offset, so that a start need
+// not read old segments.
+inline constexpr Offset kEpochsInInventory{-1};
+
+// Returns that entry for the epochs that start below `end`.
+SegmentInventory::Entry checksum_of_epochs(const LeaderEpochs& epochs, Offset end);
 
 }  // namespace muir::storage

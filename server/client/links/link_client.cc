@@ -15,7 +15,8 @@ JsonResult LinkClient::attempt(const LinkCall& call, bool& is_temporary) {
   LinkReply reply = read_link_response(*response);
   if (reply) return std::move(*reply);
   is_temporary = !reply.error().is_final;
-  if (reply.error().is_unsupported && if_unsupported_ != nullptr) return refused(wire::ErrorCode::UNSUPPORTED_VERSION, "", if_unsupported_);
+  if (reply.error().is_unsupported && if_unsupported_ != nullptr)
+    return refused(wire::ErrorCode::UNSUPPORTED_VERSION, "", if_unsupported_);
   const std::string& message = reply.error().message;
   // The response has INVALID_CONFIG for every final error.
   auto code = response->responses.empty() ? wire::ErrorCode::NONE : response->responses.front().error_code;

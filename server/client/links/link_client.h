@@ -15,7 +15,8 @@ namespace muir::server::operations {
 class LinkClient {
  public:
   // If the cluster does not know a call, it fails with UNSUPPORTED_VERSION and `if_unsupported`, unless that is null.
-  explicit LinkClient(ClusterConnection& cluster, const char* if_unsupported = nullptr) : cluster_(cluster), if_unsupported_(if_unsupported) {}
+  explicit LinkClient(ClusterConnection& cluster, const char* if_unsupported = nullptr)
+      : cluster_(cluster), if_unsupported_(if_unsupported) {}
 
   // Repeats the call until the connection's timeout while the cluster reports a temporary failure.
   JsonResult call(const LinkCall& call);

@@ -33,7 +33,8 @@ std::int64_t wall_ms_of(std::optional<Instant> instant, const Clock& clock) {
 
 }  // namespace
 
-Result<std::unique_ptr<MetadataQuorum>> MetadataQuorum::open(storage::Disk& disk, QuorumParams params, const Clock& clock) {
+Result<std::unique_ptr<MetadataQuorum>> MetadataQuorum::open(storage::Disk& disk, QuorumParams params,
+                                                             const Clock& clock) {
   auto log = MetadataLog::open(disk, params.log, clock);
   if (!log) return log.error();
   return std::unique_ptr<MetadataQuorum>(new MetadataQuorum(std::move(*log), std::move(params), clock));
@@ -68,8 +69,11 @@ Task<Result<void>> MetadataQuorum::serve() {
     if (!written) co_return written.error();
     const auto told = co_await replay_.bring_listeners_up_to_date();
     if (!told) co_return told.error();
-    replicas_.inbox_.wake_fetches({core_.log->end_offset(), core_.high_watermark, core_.state.epoch(), core_.state.is_leader()}, core_.clock.now());
-    if (!core_.actions.empty() || !leader_.queue_.empty() || replay_.is_behind() || !replicas_.inbox_.is_empty()) continue;
+    replicas_.inbox_.wake_fetches(
+        {core_.log->end_offset(), core_.high_watermark, core_.state.epoch(), core_.state.is_leader()},
+        core_.clock.now());
+    if (!core_.actions.empty() || !leader_.queue_.empty() || replay_.is_behind() || !replicas_.inbox_.is_empty())
+      continue;
 
     if (has_resigned) co_return ok();
     if (core_.is_stopping) {
@@ -268,7 +272,8 @@ QuorumDescription MetadataQuorum::describe() {
 
   const auto replica = [&](const storage::ReplicaProgress& progress) {
     QuorumDescription::Replica described{progress.key, progress.end_offset.value_or(kNoOffset),
-                                         wall_ms_of(progress.last_fetch, clock()), wall_ms_of(progress.last_caught_up, clock())};
+                                         wall_ms_of(progress.last_fetch, clock()),
+                                         wall_ms_of(progress.last_caught_up, clock())};
     if (progress.key.id == core_.params.quorum.local.id) {  // Fetches from nobody, lags behind nobody.
       described.log_end_offset = core_.log->end_offset();
       described.last_fetch_timestamp_ms = described.last_caught_up_timestamp_ms = core_.clock.wall_ms();

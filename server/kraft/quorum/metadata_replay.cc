@@ -47,7 +47,8 @@ Task<Result<void>> MetadataReplay::bring_up_to_date(Listening& listening) {
     if (bytes->empty()) break;  // A batch that reaches over the high watermark: its turn comes.
   }
 
-  const bool has_seen_all = listening.next && core_.epoch_start <= *listening.next && core_.epoch_start < core_.high_watermark;
+  const bool has_seen_all =
+      listening.next && core_.epoch_start <= *listening.next && core_.epoch_start < core_.high_watermark;
   if (core_.leader_epoch && listening.told_leads != core_.leader_epoch && has_seen_all) {
     listening.told_leads = core_.leader_epoch;
     listening.listener->on_leader(*core_.leader_epoch);

@@ -57,7 +57,8 @@ Result<AppendedRange> QuorumLeader::append_voters(const storage::VoterSet& voter
 }
 
 bool QuorumLeader::has_committed_voters() const {
-  return appended_voters_end_ <= core_.high_watermark && core_.state.voters().voters_offset().value_or(kNoOffset) < core_.high_watermark;
+  return appended_voters_end_ <= core_.high_watermark &&
+         core_.state.voters().voters_offset().value_or(kNoOffset) < core_.high_watermark;
 }
 
 std::int16_t QuorumLeader::appended_kraft_version() const {

@@ -53,8 +53,8 @@ void QuorumReplicas::handle(QuorumInbox::Message message) {
     core_.enqueue(std::visit([&](const auto& one) { return core_.state.receive(one, now); }, request->request));
   } else if (auto* response = std::get_if<QuorumInbox::Response>(&message)) {
     fetched_ = std::move(response->records);
-    core_.enqueue(
-        std::visit([&](const auto& one) { return core_.state.receive(response->request, one, now); }, response->response));
+    core_.enqueue(std::visit([&](const auto& one) { return core_.state.receive(response->request, one, now); },
+                             response->response));
   } else if (auto* failure = std::get_if<QuorumInbox::Failure>(&message)) {
     core_.enqueue(core_.state.request_failed(failure->to, now));
   } else if (const auto* end = std::get_if<QuorumInbox::ProcessEnd>(&message)) {

@@ -30,16 +30,22 @@ class QuorumReplicas {
     co_return co_await core_.log->read_snapshot_part(id, position, bytes_max);
   }
   // A replica that follows this leader has asked for a part of a snapshot.
-  void snapshot_requested(const storage::ReplicaKey& replica) { core_.state.snapshot_requested(replica, core_.clock.now()); }
+  void snapshot_requested(const storage::ReplicaKey& replica) {
+    core_.state.snapshot_requested(replica, core_.clock.now());
+  }
 
   // What became of the requests that went to the QuorumNetwork.
-  void responded(storage::Answered request, storage::QuorumResponse response, OwnedBytes records = {}) { post(QuorumInbox::Response{request, std::move(response), std::move(records)}); }
+  void responded(storage::Answered request, storage::QuorumResponse response, OwnedBytes records = {}) {
+    post(QuorumInbox::Response{request, std::move(response), std::move(records)});
+  }
   void request_failed(NodeId to) { post(QuorumInbox::Failure{to}); }
   // The process of another replica has ended: nobody listens at its address.
   void process_ended(NodeId replica) { post(QuorumInbox::ProcessEnd{replica}); }
   // A part of a snapshot, or of a large response, has arrived: the time-outs begin again.
   void part_arrived(NodeId from) { core_.state.part_arrived(from, core_.clock.now()); }
-  void snapshot_arrived(storage::OffsetAndEpoch id, OwnedBytes bytes) { post(QuorumInbox::Snapshot{id, std::move(bytes)}); }
+  void snapshot_arrived(storage::OffsetAndEpoch id, OwnedBytes bytes) {
+    post(QuorumInbox::Snapshot{id, std::move(bytes)});
+  }
   void snapshot_failed(storage::OffsetAndEpoch id) { post(QuorumInbox::Snapshot{id, std::nullopt}); }
 
   // Waits until the log end, the high watermark or the leader changes, or until `deadline`.  Returns false if this

@@ -7,10 +7,11 @@
 namespace muir::server {
 
 Task<Result<void>> QuorumSnapshots::write(storage::OffsetAndEpoch id, std::int64_t last_contained_timestamp_ms,
-                                                  std::vector<OwnedBytes> records) {
+                                          std::vector<OwnedBytes> records) {
   const auto valid = co_await check_snapshot_id(id);
   if (!valid) co_return valid.error();
-  const auto covered_bytes = std::exchange(core_.bytes_since_snapshot, 0);  // One at a time, however long this one takes.
+  const auto covered_bytes =
+      std::exchange(core_.bytes_since_snapshot, 0);  // One at a time, however long this one takes.
   const auto previous_at = std::exchange(last_snapshot_at_, core_.clock.now());
 
   Snapshot snapshot{last_contained_timestamp_ms, std::nullopt, std::nullopt, std::move(records)};
@@ -46,7 +47,8 @@ bool QuorumSnapshots::is_due() const {
   const auto& limits = core_.params.log;
   if (core_.bytes_since_snapshot == 0) return false;
   if (core_.bytes_since_snapshot >= static_cast<std::uint64_t>(limits.max_record_bytes_between_snapshots)) return true;
-  return limits.max_snapshot_interval.count() != 0 && core_.clock.now() - last_snapshot_at_ >= limits.max_snapshot_interval;
+  return limits.max_snapshot_interval.count() != 0 &&
+         core_.clock.now() - last_snapshot_at_ >= limits.max_snapshot_interval;
 }
 
 }  // namespace muir::server

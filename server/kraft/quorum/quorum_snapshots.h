@@ -11,7 +11,8 @@ class QuorumSnapshots {
 
   // Writes the state of a listener after the batch that ends at `id`, whole or not at all.  Then trims older snapshots
   // and the log by metadata.max.retention.*.  Fails with invalid_snapshot.
-  Task<Result<void>> write(storage::OffsetAndEpoch id, std::int64_t last_contained_timestamp_ms, std::vector<OwnedBytes> records);
+  Task<Result<void>> write(storage::OffsetAndEpoch id, std::int64_t last_contained_timestamp_ms,
+                           std::vector<OwnedBytes> records);
   // Decides by metadata.log.max.record.bytes.between.snapshots and metadata.log.max.snapshot.interval.ms.
   bool is_due() const;
 

@@ -103,9 +103,11 @@ LinkReply read_link_response(const wire::IncrementalAlterConfigsResponse& respon
   if (code == ErrorCode::NONE) return read_link_body(result.unknown_tagged_fields, kLinkBodyBytesMax);
   if (code == ErrorCode::INVALID_REQUEST || code == ErrorCode::UNSUPPORTED_VERSION) {
     return LinkError{
-        .message = "The node does not support links. They need this release of Muir on all brokers and controllers, and a "
-        "listener without tenants.",
-        .is_final = true, .is_unsupported = true};
+        .message =
+            "The node does not support links. They need this release of Muir on all brokers and controllers, and a "
+            "listener without tenants.",
+        .is_final = true,
+        .is_unsupported = true};
   }
   const std::string_view message = result.error_message.value_or("").substr(0, kLinkMessageBytesMax);
   return LinkError{std::string(message.empty() ? wire::name(code) : message),

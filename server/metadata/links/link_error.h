@@ -11,7 +11,7 @@ struct LinkError {
   std::string message;           // One or more sentences for the operator.
   bool is_final = false;         // A repetition would fail too.
   bool is_invalid_call = false;  // The response has INVALID_CONFIG: the node knows links, and has authorized the call.
-  bool is_unsupported = false;  // The node does not know the call.
+  bool is_unsupported = false;   // The node does not know the call.
 };
 
 template <class T = void>

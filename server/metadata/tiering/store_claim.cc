@@ -55,7 +55,10 @@ storage::StoreResult<StoreClaim::Verdict> StoreClaim::check(const TieredStore& s
   const std::string owner = stored->text("owner"), place = stored->text("place");
   if (owner != name)
     return Verdict{Standing::reader, is_restored() ? kRestored : "a restored cluster has taken the objects over", true};
-  if (place.empty()) return Verdict{.standing = Standing::reader, .reason = "the objects were released by `muir tiered release`", .is_released = true};
+  if (place.empty())
+    return Verdict{.standing = Standing::reader,
+                   .reason = "the objects were released by `muir tiered release`",
+                   .is_released = true};
   if (is_copy_of(place, store, lineage))
     return Verdict{Standing::reader, "the objects are a copy of those in " + place};
   return Verdict{Standing::owner};

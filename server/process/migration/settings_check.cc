@@ -12,6 +12,7 @@
 #include "server/config/config_text.h"
 #include "server/config/ineffective_keys.h"
 #include "server/config/key_table.h"
+#include "server/config/listener_config.h"
 #include "server/config/listener_keys.h"
 #include "server/config/properties.h"
 #include "server/config/protection.h"

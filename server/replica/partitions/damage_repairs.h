@@ -7,6 +7,7 @@
 #include <string>
 
 #include "server/replica/partitions/other_replicas.h"
+#include "server/replica/partitions/partition_core.h"
 #include "server/replica/partitions/periodic.h"
 #include "server/runtime/log_rate_limiter.h"
 
@@ -14,7 +15,7 @@ namespace muir::server {
 
 // Repairs the logs of one shard with batches of the other replicas.  One repair runs at a time.
 // Owner: the FollowerFetchers of the shard.
-class DamageRepairs {
+class DamageRepairs final : public LogRepairs {
  public:
   // After a failed repair, readers of that segment get their error at once for this long.
   static constexpr std::chrono::seconds kRetryPause{30};
@@ -28,15 +29,10 @@ class DamageRepairs {
   // replica may hand over to an eligible leader instead.
   Task<bool> repair(std::shared_ptr<Partition> partition);
 
-  // Does that in the background.
-  void begin_repair(Partition& partition);
-  // Fills the gaps of a log in the background, and waits for replicas that do not run.  Returns false if it does so
-  // already.
-  bool begin_restoring(Partition& partition);
-  // See PartitionRecopier::may_discard_from().
-  void begin_check_of_leader(Partition& partition, Offset from);
-  // See OtherReplicas.
-  Task<bool> agree_on_compaction(const Partition& partition);
+  void begin_repair(Partition& partition) override;
+  bool begin_restoring(Partition& partition) override;
+  void begin_check_of_leader(Partition& partition, Offset from) override;
+  Task<bool> agree_on_compaction(const Partition& partition) override;
 
   // Returns when no repair runs any more.
   Task<void> close();

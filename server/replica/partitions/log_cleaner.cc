@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <limits>
 
-#include "server/replica/partitions/damage_repairs.h"
 #include "server/replica/partitions/due_work.h"
 #include "server/replica/partitions/verify_log.h"
 #include "server/runtime/log.h"
@@ -29,7 +28,7 @@ struct Prepared {
 
 Task<Result<Prepared>> prepare_at_home(Partition& partition) {
   const auto log = partition.shared_log();
-  if (DamageRepairs* const repairs = partition.recopier().repairs()) {
+  if (LogRepairs* const repairs = partition.recopier().repairs()) {
     const bool is_agreed = co_await repairs->agree_on_compaction(partition);
     if (!is_agreed) co_return ReplicaErrc::policy_violation;
   }

@@ -92,6 +92,13 @@ bool start_thread(std::vector<std::thread>& threads, std::function<void()> work)
   }
 }
 
+std::optional<storage::EpochEntry> first_stored_epoch(storage::Disk& disk, const std::string& directory) {
+  const auto text = storage::read_text(disk, directory + "/" + std::string(storage::kLeaderEpochFile)).run_inline();
+  if (!text) return std::nullopt;
+  const auto epochs = storage::LeaderEpochs::parse(*text);
+  return epochs ? epochs->earliest() : std::nullopt;
+}
+
 }  // namespace
 
 Result<void> LogManager::load(const LogLoadPlan& plan) {
@@ -266,21 +273,25 @@ Result<void> LogLoading::leave(Dir& dir, const storage::FoundPartition& found, c
   if (!is_of_topic || found.name.state != storage::PartitionDirectory::State::live) return make_stray(dir, found);
   const storage::LogConfig config = plan_.config_of(found.name.topic);
   if (!config.kept_id.is_zero() || !config.former_kept_ids.empty()) {
-    // After a crash only the file of epochs may have the last removal, which the other replicas have followed.
-    Offset start = offset_of(dir.checkpoints.log_start_offsets, found.name);
-    const std::string file = found.path + "/" + std::string(storage::kLeaderEpochFile);
-    if (const auto text = storage::read_text(manager_.disk_, file).run_inline()) {
-      const auto epochs = storage::LeaderEpochs::parse(*text);
-      if (!dir.was_clean && epochs && epochs->earliest()) start = std::max(start, epochs->earliest()->start_offset);
+    const auto open_at = [&](Offset start) {
+      return manager_.open_log({.directory = found.path,
+                                .config = config,
+                                .topic_id = key.topic_id,
+                                .clean_shutdown = dir.was_clean,
+                                .recovery_point = offset_of(dir.checkpoints.recovery_points, found.name),
+                                .log_start_offset = start,
+                                .keeps_synced_records = true},
+                               found.name.topic);
+    };
+    // After a crash only the file of epochs may have the last removal, which the other replicas have followed.  Opening
+    // the log then finds earlier epochs.  It does not for messages of old formats, which have none.
+    const auto stored = dir.was_clean ? std::nullopt : first_stored_epoch(manager_.disk_, found.path);
+    auto log = open_at(offset_of(dir.checkpoints.log_start_offsets, found.name));
+    const auto first = log ? (*log)->leader_epochs().earliest() : std::nullopt;
+    if (stored && first && first->start_offset < stored->start_offset) {
+      log->reset();
+      log = open_at(stored->start_offset);
     }
-    const auto log = manager_.open_log({.directory = found.path,
-                                        .config = config,
-                                        .topic_id = key.topic_id,
-                                        .clean_shutdown = dir.was_clean,
-                                        .recovery_point = offset_of(dir.checkpoints.recovery_points, found.name),
-                                        .log_start_offset = start,
-                                        .keeps_synced_records = true},
-                                       found.name.topic);
     if (log) static_cast<void>((*log)->retention().complete_kept_log(true).run_inline());
   }
   return make_stray(dir, found);

@@ -16,10 +16,25 @@
 
 namespace muir::server {
 
-class DamageRepairs;
 class FutureReplica;
 class Partition;
 class RemoteLogs;
+
+// The repairs that a partition can ask for.  server/replica/repair makes them.
+class LogRepairs {
+ public:
+  virtual ~LogRepairs() = default;
+
+  // Repairs the segment in which the log found damage last, in the background.
+  virtual void begin_repair(Partition& partition) = 0;
+  // Fills the gaps of a log in the background, and waits for replicas that do not run.  Returns false if it does so
+  // already.
+  virtual bool begin_restoring(Partition& partition) = 0;
+  // See PartitionRecopier::may_discard_from().
+  virtual void begin_check_of_leader(Partition& partition, Offset from) = 0;
+  // See OtherReplicas::agree_on_compaction().
+  virtual Task<bool> agree_on_compaction(const Partition& partition) = 0;
+};
 
 // What a Partition needs of its broker.  All of it outlives every Partition.
 struct PartitionHost {
@@ -51,7 +66,7 @@ struct PartitionHost {
   // Copies the records of a log from an offset on, before a follower gives them up.  May be empty.
   std::function<Task<void>(const Partition&, storage::Log&, Offset)> keep_remains;
   // Returns the repairs of the shard, or null after they have ended.  May be empty.
-  std::function<DamageRepairs*()> repairs;
+  std::function<LogRepairs*()> repairs;
   // Tells the controller that the leader of this epoch lacks committed records.  May be empty.
   std::function<void(const PartitionKey&, Epoch)> object_to_leader;
 };

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "server/errors/replica_errc.h"
-#include "server/replica/partitions/damage_repairs.h"
 #include "server/replica/partitions/partition.h"
 #include "server/replica/partitions/topic_id_partition.h"
 #include "server/runtime/log.h"
@@ -95,7 +94,7 @@ Task<Result<void>> PartitionFailures::recover_from_read(const storage::Log& log,
     const bool is_repaired = co_await core_.host.repair(self);
     if (is_repaired) co_return ok();
   }
-  if (DamageRepairs* const repairs = self->recopier().repairs();
+  if (LogRepairs* const repairs = self->recopier().repairs();
       !may_repair && repairs != nullptr && core_.state.registration().replicas.size() > 1)
     repairs->begin_repair(*self);
   log_damage(core_.id, where, core_.host.shard.clock().now());

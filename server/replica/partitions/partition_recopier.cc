@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "server/errors/replica_errc.h"
-#include "server/replica/partitions/damage_repairs.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {

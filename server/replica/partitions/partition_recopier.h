@@ -39,7 +39,7 @@ class PartitionRecopier {
   bool are_others_enough() const;
 
   // Returns the repairs of the shard, or null.
-  DamageRepairs* repairs() const { return core_.host.repairs ? core_.host.repairs() : nullptr; }
+  LogRepairs* repairs() const { return core_.host.repairs ? core_.host.repairs() : nullptr; }
   RemoteLogs* remote_logs() const { return core_.host.remote_logs; }
   // Begins to fill the gaps of the log, if it has some.  A follower does not fetch, and so stays out of the ISR, until
   // they are filled or allow_fetching() is called.

@@ -57,7 +57,7 @@ ConfigError invalid_security(std::string_view key, std::string_view why) {
 ConfigResult<> check_security_setting(std::string_view key, std::string_view value) {
   if (std::ranges::count(kTenantSecurityKeys, key) == 0)
     return unknown_setting(fmt::format("Unknown setting {} of a tenant. Its security settings are {}", key,
-                                      fmt::join(kTenantSecurityKeys, ", ")));
+                                       fmt::join(kTenantSecurityKeys, ", ")));
   if (value.empty()) return invalid_security(key, "it is empty; unset the key instead");
   if (value.size() > TenantSecurity::kValueBytesMax)
     return invalid_security(key, fmt::format("it has more than {} bytes", TenantSecurity::kValueBytesMax));

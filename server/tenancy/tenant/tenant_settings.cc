@@ -143,7 +143,7 @@ ConfigError unknown_key(std::string_view key, const std::map<std::string_view, R
   for (const auto& [name, reader] : readers) known.push_back(name);
   const auto closest = closest_name(key, known);
   return unknown_setting(fmt::format("Unknown setting {} of a tenant{}", key,
-                                    closest ? fmt::format(" (did you mean {}?)", *closest) : ""));
+                                     closest ? fmt::format(" (did you mean {}?)", *closest) : ""));
 }
 
 template <class Part>
