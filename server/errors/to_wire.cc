@@ -5,7 +5,7 @@
 #include "server/errors/replica_errc.h"
 #include "server/runtime/log.h"
 #include "server/transport/node_error.h"
-#include "storage/log/errc.h"
+#include "storage/log/files/errc.h"
 #include "wire/record/errc.h"
 
 namespace muir::server {

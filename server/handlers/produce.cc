@@ -28,7 +28,7 @@
 #include "server/runtime/log.h"
 #include "server/tenancy/quota/client_throttle.h"
 #include "server/tenancy/tenant/tenant.h"
-#include "storage/log/record_analysis.h"
+#include "storage/log/batches/record_analysis.h"
 #include "wire/base/pooled.h"
 #include "wire/base/task_group.h"
 #include "wire/codec/reader.h"

@@ -7,7 +7,7 @@
 
 #include "server/metadata/metadata_image.h"
 #include "server/runtime/shard.h"
-#include "storage/log/append_queue.h"
+#include "storage/log/files/append_queue.h"
 
 namespace muir::server {
 

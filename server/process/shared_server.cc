@@ -25,8 +25,8 @@
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/stop_together.h"
 #include "server/transport/silence.h"
+#include "storage/log/files/log_directory.h"
 #include "storage/log/log.h"
-#include "storage/log/log_directory.h"
 
 namespace muir::server {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "server/kraft/quorum/first_format.h"
 #include "server/runtime/log.h"
-#include "storage/log/meta_properties.h"
+#include "storage/log/files/meta_properties.h"
 
 namespace muir::server {
 namespace {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "storage/log/batches_testing.h"
-#include "storage/log/cleanable_log.h"
-#include "storage/log/cleaning_round.h"
+#include "storage/log/compaction/cleanable_log.h"
+#include "storage/log/compaction/cleaning_round.h"
 
 namespace muir::storage::testing {
 

@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <utility>
 
-#include "storage/log/checkpoint_file.h"
-#include "storage/log/disk_blocks.h"
-#include "storage/log/errc.h"
-#include "storage/log/file_names.h"
-#include "storage/log/kept_logs.h"
-#include "storage/log/log_directory.h"
-#include "storage/log/log_loader.h"
+#include "storage/log/files/checkpoint_file.h"
+#include "storage/log/files/disk_blocks.h"
+#include "storage/log/files/errc.h"
+#include "storage/log/files/file_names.h"
+#include "storage/log/files/log_directory.h"
+#include "storage/log/recovery/kept_logs.h"
+#include "storage/log/recovery/log_loader.h"
 
 namespace muir::storage {
 namespace {

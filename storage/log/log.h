@@ -7,19 +7,19 @@
 #include <vector>
 
 #include "storage/disk/disk.h"
-#include "storage/log/errc.h"
+#include "storage/log/files/errc.h"
 #include "storage/log/log_appender.h"
 #include "storage/log/log_compactor.h"
 #include "storage/log/log_flusher.h"
 #include "storage/log/log_gaps.h"
-#include "storage/log/log_open_params.h"
 #include "storage/log/log_reader.h"
 #include "storage/log/log_retention.h"
-#include "storage/log/log_state.h"
 #include "storage/log/log_tiering.h"
 #include "storage/log/log_truncator.h"
-#include "storage/log/producer_state.h"
+#include "storage/log/producers/producer_state.h"
+#include "storage/log/recovery/log_open_params.h"
 #include "storage/log/segment_repair.h"
+#include "storage/log/state/log_state.h"
 #include "wire/base/clock.h"
 #include "wire/base/uuid.h"
 

@@ -10,13 +10,13 @@
 #include <boost/container/small_vector.hpp>
 
 #include "storage/disk/memory_file.h"
-#include "storage/log/aborted_txn.h"
-#include "storage/log/disk_blocks.h"
-#include "storage/log/errc.h"
-#include "storage/log/gathered_appends.h"
-#include "storage/log/log_encryption.h"
-#include "storage/log/old_message_header.h"
-#include "storage/log/record_validator.h"
+#include "storage/log/batches/aborted_txn.h"
+#include "storage/log/batches/old_message_header.h"
+#include "storage/log/batches/record_validator.h"
+#include "storage/log/files/disk_blocks.h"
+#include "storage/log/files/errc.h"
+#include "storage/log/producers/gathered_appends.h"
+#include "storage/log/segment/log_encryption.h"
 #include "wire/record/legacy_batch.h"
 
 namespace muir::storage {

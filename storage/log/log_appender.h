@@ -3,13 +3,13 @@
 #include <memory>
 #include <span>
 
-#include "storage/log/append_info.h"
-#include "storage/log/leader_append.h"
-#include "storage/log/log_config.h"
+#include "storage/log/batches/append_info.h"
+#include "storage/log/batches/record_rejection.h"
+#include "storage/log/files/log_config.h"
 #include "storage/log/log_flusher.h"
-#include "storage/log/log_state.h"
-#include "storage/log/record_rejection.h"
-#include "storage/log/transaction_guards.h"
+#include "storage/log/producers/leader_append.h"
+#include "storage/log/producers/transaction_guards.h"
+#include "storage/log/state/log_state.h"
 
 namespace muir::storage {
 

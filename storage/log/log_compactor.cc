@@ -10,10 +10,10 @@
 #include <string>
 #include <utility>
 
-#include "storage/log/errc.h"
-#include "storage/log/file_names.h"
-#include "storage/log/log_encryption.h"
-#include "storage/log/segment_list.h"
+#include "storage/log/files/errc.h"
+#include "storage/log/files/file_names.h"
+#include "storage/log/segment/log_encryption.h"
+#include "storage/log/segment/segment_list.h"
 
 namespace muir::storage {
 

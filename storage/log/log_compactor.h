@@ -2,8 +2,8 @@
 
 #include <string_view>
 
-#include "storage/log/cleanable_log.h"
-#include "storage/log/log_state.h"
+#include "storage/log/compaction/cleanable_log.h"
+#include "storage/log/state/log_state.h"
 
 namespace muir::storage {
 

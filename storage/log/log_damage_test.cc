@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "storage/log/batches_testing.h"
-#include "storage/log/segment_batches.h"
+#include "storage/log/compaction/segment_batches.h"
 
 namespace muir::storage {
 namespace {

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "storage/disk/descriptor_reserve.h"
-#include "storage/log/errc.h"
-#include "storage/log/resume_points.h"
-#include "storage/log/segment_list.h"
+#include "storage/log/files/errc.h"
+#include "storage/log/segment/segment_list.h"
+#include "storage/log/state/resume_points.h"
 
 namespace muir::storage {
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "storage/log/log_state.h"
+#include "storage/log/state/log_state.h"
 
 namespace muir::storage {
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "storage/log/log_encryption.h"
-#include "storage/log/log_rebuild.h"
+#include "storage/log/recovery/log_rebuild.h"
+#include "storage/log/segment/log_encryption.h"
 
 namespace muir::storage {
 namespace {

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "storage/log/log_appender.h"
-#include "storage/log/log_state.h"
+#include "storage/log/state/log_state.h"
 
 namespace muir::storage {
 

@@ -3,8 +3,8 @@
 
 #include "storage/disk/open_files.h"
 #include "storage/log/batches_testing.h"
-#include "storage/log/checkpoint_file.h"
-#include "storage/log/partition_metadata.h"
+#include "storage/log/files/checkpoint_file.h"
+#include "storage/log/files/partition_metadata.h"
 
 namespace muir::storage {
 namespace {

@@ -1,7 +1,7 @@
 // What a LogStory asks its log, beside what the model answers.
 #include <gtest/gtest.h>
 
-#include "storage/log/file_names.h"
+#include "storage/log/files/file_names.h"
 #include "storage/log/log_history_testing.h"
 
 namespace muir::storage::testing {

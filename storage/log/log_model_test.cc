@@ -3,8 +3,8 @@
 // again.
 #include <gtest/gtest.h>
 
+#include "storage/log/files/model_seeds_testing.h"
 #include "storage/log/log_history_testing.h"
-#include "storage/log/model_seeds_testing.h"
 
 namespace muir::storage::testing {
 

@@ -8,9 +8,9 @@
 #include <set>
 #include <vector>
 
-#include "storage/log/aborted_txn.h"
+#include "storage/log/batches/aborted_txn.h"
 #include "storage/log/batches_testing.h"
-#include "storage/log/cleanable_log.h"
+#include "storage/log/compaction/cleanable_log.h"
 
 namespace muir::storage::testing {
 

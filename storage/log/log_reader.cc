@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "storage/log/batch_verifier.h"
-#include "storage/log/errc.h"
-#include "storage/log/file_names.h"
-#include "storage/log/log_encryption.h"
-#include "storage/log/segment_list.h"
-#include "storage/log/unprotected_fields.h"
+#include "storage/log/batches/batch_verifier.h"
+#include "storage/log/batches/unprotected_fields.h"
+#include "storage/log/files/errc.h"
+#include "storage/log/files/file_names.h"
+#include "storage/log/segment/log_encryption.h"
+#include "storage/log/segment/segment_list.h"
 
 namespace muir::storage {
 namespace {

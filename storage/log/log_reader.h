@@ -5,9 +5,9 @@
 #include <optional>
 #include <vector>
 
-#include "storage/log/aborted_txn.h"
-#include "storage/log/corrupt_batch.h"
-#include "storage/log/log_state.h"
+#include "storage/log/batches/aborted_txn.h"
+#include "storage/log/batches/corrupt_batch.h"
+#include "storage/log/state/log_state.h"
 
 namespace muir::storage {
 

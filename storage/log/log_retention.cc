@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "storage/log/deletable_segments.h"
-#include "storage/log/errc.h"
-#include "storage/log/kept_pieces.h"
+#include "storage/log/files/errc.h"
+#include "storage/log/recovery/kept_pieces.h"
+#include "storage/log/segment/deletable_segments.h"
 
 namespace muir::storage {
 

@@ -5,7 +5,7 @@
 
 #include "storage/log/log_appender.h"
 #include "storage/log/log_reader.h"
-#include "storage/log/log_state.h"
+#include "storage/log/state/log_state.h"
 
 namespace muir::storage {
 

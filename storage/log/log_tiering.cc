@@ -4,7 +4,7 @@
 #include <tuple>
 #include <utility>
 
-#include "storage/log/producer_replay.h"
+#include "storage/log/recovery/producer_replay.h"
 
 namespace muir::storage {
 

@@ -4,8 +4,8 @@
 #include <optional>
 #include <vector>
 
-#include "storage/log/log_state.h"
 #include "storage/log/log_truncator.h"
+#include "storage/log/state/log_state.h"
 
 namespace muir::storage {
 

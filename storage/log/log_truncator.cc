@@ -5,10 +5,10 @@
 #include <limits>
 #include <memory>
 
-#include "storage/log/errc.h"
-#include "storage/log/kept_logs.h"
-#include "storage/log/log_rebuild.h"
-#include "storage/log/producer_state.h"
+#include "storage/log/files/errc.h"
+#include "storage/log/producers/producer_state.h"
+#include "storage/log/recovery/kept_logs.h"
+#include "storage/log/recovery/log_rebuild.h"
 
 namespace muir::storage {
 namespace {

@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "storage/log/log_state.h"
+#include "storage/log/state/log_state.h"
 
 namespace muir::storage {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "storage/log/log_encryption.h"
+#include "storage/log/segment/log_encryption.h"
 
 namespace muir::storage {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "storage/encryption/log_cipher.h"
 #include "storage/log/log_appender.h"
-#include "storage/log/log_state.h"
+#include "storage/log/state/log_state.h"
 
 namespace muir::storage {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "storage/log/segment_batches.h"
+#include "storage/log/compaction/segment_batches.h"
 
 namespace muir::storage {
 namespace {

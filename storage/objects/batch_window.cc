@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "storage/log/old_message_header.h"
-#include "storage/log/unprotected_fields.h"
+#include "storage/log/batches/old_message_header.h"
+#include "storage/log/batches/unprotected_fields.h"
 #include "wire/record/crc32c.h"
 #include "wire/record/legacy_batch.h"
 

@@ -4,7 +4,7 @@
 #include <memory>
 #include <optional>
 
-#include "storage/log/batch_header.h"
+#include "storage/log/batches/batch_header.h"
 #include "storage/objects/transfer_buffers.h"
 #include "storage/stores/object_store.h"
 #include "storage/tiering/remote_segment.h"

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "storage/disk/memory_file.h"
-#include "storage/log/offset_index.h"
-#include "storage/log/time_index.h"
+#include "storage/log/segment/offset_index.h"
+#include "storage/log/segment/time_index.h"
 #include "storage/objects/object_settings.h"
 #include "wire/record/batch_builder.h"
 

@@ -4,10 +4,10 @@
 
 #include "storage/encryption/errc.h"
 #include "storage/encryption/log_cipher.h"
-#include "storage/log/errc.h"
-#include "storage/log/offset_index.h"
-#include "storage/log/record_search.h"
-#include "storage/log/time_index.h"
+#include "storage/log/files/errc.h"
+#include "storage/log/segment/offset_index.h"
+#include "storage/log/segment/record_search.h"
+#include "storage/log/segment/time_index.h"
 #include "storage/objects/object_names.h"
 
 namespace muir::storage {

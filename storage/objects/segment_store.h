@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "storage/disk/disk.h"
-#include "storage/log/aborted_txn.h"
+#include "storage/log/batches/aborted_txn.h"
 #include "storage/stores/object_store.h"
 #include "storage/tiering/remote_segment.h"
 #include "wire/record/decompression_limits.h"

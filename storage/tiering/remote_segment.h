@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "storage/log/leader_epochs.h"
+#include "storage/log/files/leader_epochs.h"
 #include "wire/base/bytes.h"
 #include "wire/base/ids.h"
 #include "wire/base/uuid.h"

@@ -16,7 +16,7 @@ PROGRAM, MUIR = sys.argv[1:3]
 MUTABLE_STATIC = re.compile(r"^ +static (?!.*\b(?:const|constexpr|thread_local)\b)[\w:<>*& ,]+ (\w+)(?: = .*|\{.*\})?;", re.MULTILINE)
 SHARED_BY_ALL_NODES = {
     "auth/acl/acl_index.cc: last", "server/tenancy/tenant/tenant_set.cc: last",  # These only have to be unique.
-    "storage/log/transaction_guards.cc: last",
+    "storage/log/producers/transaction_guards.cc: last",
     "auth/sasl/cyrus_library.cc: starting", "server/runtime/logger_tree.cc: tree",
     "wire/base/process_singleton.cc: creating", "wire/base/process_singleton.h: slot"}
 

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "storage/log/remaining_recovery.h"
+#include "storage/log/recovery/remaining_recovery.h"
 
 namespace muir::server {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "server/replica/partitions/special_timestamp.h"
 #include "server/runtime/yield_to_loop.h"
-#include "storage/log/state_records.h"
+#include "storage/log/batches/state_records.h"
 
 namespace muir::server {
 

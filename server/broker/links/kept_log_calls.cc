@@ -11,7 +11,7 @@
 #include "server/replica/partitions/remains_keeper.h"
 #include "server/replica/partitions/replica_manager.h"
 #include "server/runtime/log.h"
-#include "storage/log/kept_pieces.h"
+#include "storage/log/recovery/kept_pieces.h"
 #include "wire/codec/base64.h"
 
 namespace muir::server {

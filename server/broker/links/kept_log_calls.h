@@ -6,7 +6,7 @@
 #include "server/broker/links/context/link_context.h"
 #include "server/metadata/links/deletion_calls.h"
 #include "server/replica/partitions/kept_log_survey.h"
-#include "storage/log/append_queue.h"
+#include "storage/log/files/append_queue.h"
 
 namespace muir::server {
 

@@ -2,8 +2,8 @@
 
 #include "server/registry/batch_check.h"
 #include "server/request/request_context.h"
-#include "storage/log/leader_append.h"
-#include "storage/log/record_rejection.h"
+#include "storage/log/batches/record_rejection.h"
+#include "storage/log/producers/leader_append.h"
 #include "wire/codec/error_code.h"
 
 namespace muir::server {

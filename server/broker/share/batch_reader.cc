@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <unordered_set>
 
-#include "storage/log/batch_scanner.h"
+#include "storage/log/batches/batch_scanner.h"
 
 namespace muir::server {
 namespace {

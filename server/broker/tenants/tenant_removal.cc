@@ -14,7 +14,7 @@
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/tenancy/tenant/owned_topics.h"
-#include "storage/log/log_directory.h"
+#include "storage/log/files/log_directory.h"
 
 namespace muir::server {
 namespace {

@@ -16,7 +16,7 @@
 #include "server/replica/partitions/periodic.h"
 #include "server/runtime/service_groups.h"
 #include "server/tenancy/tenant/tenant_cache.h"
-#include "storage/log/append_queue.h"
+#include "storage/log/files/append_queue.h"
 
 namespace muir::server {
 

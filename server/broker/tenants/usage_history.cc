@@ -12,7 +12,7 @@
 #include "server/replica/partitions/special_timestamp.h"
 #include "server/runtime/pool.h"
 #include "server/runtime/troubles.h"
-#include "storage/log/state_records.h"
+#include "storage/log/batches/state_records.h"
 
 namespace muir::server {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "storage/disk/memory_file.h"
-#include "storage/log/kept_pieces.h"
+#include "storage/log/recovery/kept_pieces.h"
 #include "wire/record/batch.h"
 
 namespace muir::server {

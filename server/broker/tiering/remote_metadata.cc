@@ -4,7 +4,7 @@
 
 #include "server/kraft/channel/system_topic_creation.h"
 #include "server/metadata/deletions.h"
-#include "storage/log/state_records.h"
+#include "storage/log/batches/state_records.h"
 #include "storage/stores/file_store.h"
 #include "storage/tiering/remote_records.h"
 #include "wire/record/batch_builder.h"

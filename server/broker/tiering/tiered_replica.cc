@@ -1,7 +1,7 @@
 #include "server/broker/tiering/tiered_replica.h"
 
 #include "server/metadata/deletions.h"
-#include "storage/log/log_encryption.h"
+#include "storage/log/segment/log_encryption.h"
 #include "storage/tiering/remote_expiry.h"
 
 namespace muir::server {

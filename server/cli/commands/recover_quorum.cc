@@ -10,7 +10,7 @@
 #include "server/process/storage_directories.h"
 #include "storage/disk/dry_run_disk.h"
 #include "storage/disk/posix_disk.h"
-#include "storage/log/log_directory.h"
+#include "storage/log/files/log_directory.h"
 
 namespace muir::server {
 namespace {

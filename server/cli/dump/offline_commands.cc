@@ -9,7 +9,7 @@
 #include "server/config/config_text.h"
 #include "server/kraft/quorum/feature_levels.h"
 #include "server/process/configuration_file.h"
-#include "storage/log/meta_properties.h"
+#include "storage/log/files/meta_properties.h"
 #include "wire/base/read_file.h"
 
 namespace muir::server {

@@ -8,8 +8,8 @@
 #include "server/cli/dump/log_dump.h"
 #include "server/process/configuration_file.h"
 #include "storage/disk/posix_disk.h"
-#include "storage/log/meta_properties.h"
-#include "storage/log/stray_directories.h"
+#include "storage/log/files/meta_properties.h"
+#include "storage/log/files/stray_directories.h"
 
 namespace muir::server {
 namespace {

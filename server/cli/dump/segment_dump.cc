@@ -2,7 +2,7 @@
 
 #include "server/cli/dump/dumped_batch.h"
 #include "server/cli/dump/log_dump.h"
-#include "storage/log/file_names.h"
+#include "storage/log/files/file_names.h"
 #include "wire/base/java_integer.h"
 
 namespace muir::server {

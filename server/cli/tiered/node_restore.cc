@@ -16,8 +16,8 @@
 #include "server/metadata/record_frame.h"
 #include "server/process/storage_directories.h"
 #include "storage/disk/posix_disk.h"
-#include "storage/log/file_names.h"
-#include "storage/log/log_directory.h"
+#include "storage/log/files/file_names.h"
+#include "storage/log/files/log_directory.h"
 #include "wire/base/clock.h"
 #include "wire/base/java_integer.h"
 

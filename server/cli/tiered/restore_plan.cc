@@ -7,7 +7,7 @@
 #include "server/cli/tiered/restored_state.h"
 #include "server/metadata/system_topics.h"
 #include "server/metadata/topic_rules.h"
-#include "storage/log/producer_snapshots.h"
+#include "storage/log/producers/producer_snapshots.h"
 #include "storage/objects/segment_manifest.h"
 #include "storage/tiering/log_history.h"
 #include "storage/tiering/remote_segments.h"

@@ -7,7 +7,7 @@
 #include "server/cli/tiered/cluster_backup.h"
 #include "server/cli/tiered/store_inventory.h"
 #include "server/config/tiering/tiered_store.h"
-#include "storage/log/producer_entry.h"
+#include "storage/log/producers/producer_entry.h"
 
 namespace muir::server {
 

@@ -11,7 +11,7 @@
 #include "server/coordinator/machine/state_machine.h"
 #include "server/replica/partitions/partition.h"
 #include "server/runtime/shard.h"
-#include "storage/log/append_queue.h"
+#include "storage/log/files/append_queue.h"
 #include "wire/base/task.h"
 #include "wire/codec/error_code.h"
 #include "wire/record/batch.h"

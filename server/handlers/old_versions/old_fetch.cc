@@ -16,7 +16,7 @@
 #include "server/tenancy/quota/client_throttle.h"
 #include "server/tenancy/quota/tenant_scheduler.h"
 #include "server/tenancy/tenant/tenant.h"
-#include "storage/log/append_queue.h"
+#include "storage/log/files/append_queue.h"
 #include "wire/record/legacy_conversion.h"
 #include "wire/schema/fetch_request.h"
 #include "wire/schema/fetch_response.h"

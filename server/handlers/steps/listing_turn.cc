@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "server/runtime/shard.h"
-#include "storage/log/append_queue.h"
+#include "storage/log/files/append_queue.h"
 
 namespace muir::server {
 namespace {

@@ -9,8 +9,8 @@
 #include "server/kraft/quorum/format.h"
 #include "server/kraft/quorum/own_controller.h"
 #include "server/kraft/quorum/snapshot_file.h"
-#include "storage/log/file_names.h"
-#include "storage/log/meta_properties.h"
+#include "storage/log/files/file_names.h"
+#include "storage/log/files/meta_properties.h"
 #include "wire/base/uuid.h"
 
 namespace muir::server {

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "storage/disk/faulty_disk_testing.h"
-#include "storage/log/meta_properties.h"
+#include "storage/log/files/meta_properties.h"
 
 namespace muir::server {
 namespace {

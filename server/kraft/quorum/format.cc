@@ -11,7 +11,7 @@
 #include "server/kraft/quorum/initial_controllers.h"
 #include "server/kraft/quorum/scram_argument.h"
 #include "server/kraft/quorum/snapshot_file.h"
-#include "storage/log/meta_properties.h"
+#include "storage/log/files/meta_properties.h"
 
 namespace muir::server {
 namespace {

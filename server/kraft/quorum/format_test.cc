@@ -6,7 +6,7 @@
 #include "server/kraft/quorum/initial_controllers.h"
 #include "server/kraft/quorum/snapshot_file.h"
 #include "storage/disk/faulty_disk_testing.h"
-#include "storage/log/meta_properties.h"
+#include "storage/log/files/meta_properties.h"
 
 namespace muir::server {
 namespace {

@@ -12,9 +12,9 @@
 #include "server/kraft/quorum/metadata_batch.h"
 #include "server/kraft/quorum/snapshot_file.h"
 #include "server/kraft/quorum/synced_end_file.h"
-#include "storage/log/batch_scanner.h"
-#include "storage/log/clean_shutdown_file.h"
-#include "storage/log/file_names.h"
+#include "storage/log/batches/batch_scanner.h"
+#include "storage/log/files/clean_shutdown_file.h"
+#include "storage/log/files/file_names.h"
 
 namespace muir::server {
 namespace {

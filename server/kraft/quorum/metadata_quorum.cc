@@ -6,7 +6,7 @@
 #include "server/errors/quorum_errc.h"
 #include "server/runtime/log.h"
 #include "server/runtime/metrics/shard_metrics.h"
-#include "storage/log/errc.h"
+#include "storage/log/files/errc.h"
 
 namespace muir::server {
 namespace {

@@ -1,6 +1,6 @@
 #include "server/kraft/quorum/quorum_core.h"
 
-#include "storage/log/errc.h"
+#include "storage/log/files/errc.h"
 
 namespace muir::server {
 

@@ -14,7 +14,7 @@
 
 #include "server/config/config_text.h"
 #include "server/config/login_config_file.h"
-#include "storage/log/log_directory.h"
+#include "storage/log/files/log_directory.h"
 
 namespace muir::server::migration {
 namespace {

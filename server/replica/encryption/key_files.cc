@@ -7,7 +7,7 @@
 
 #include "server/runtime/troubles.h"
 #include "storage/disk/atomic_file.h"
-#include "storage/log/meta_properties.h"
+#include "storage/log/files/meta_properties.h"
 
 namespace muir::server {
 namespace {

@@ -5,7 +5,7 @@
 #include "server/runtime/log.h"
 #include "server/runtime/troubles.h"
 #include "server/tenancy/tenant/tenant_settings.h"
-#include "storage/log/meta_properties.h"
+#include "storage/log/files/meta_properties.h"
 
 namespace muir::server {
 namespace {

@@ -11,7 +11,7 @@
 #include "storage/disk/faulty_disk_testing.h"
 #include "storage/disk/posix_disk.h"
 #include "storage/encryption/keys_testing.h"
-#include "storage/log/log_directory.h"
+#include "storage/log/files/log_directory.h"
 
 namespace muir::server {
 namespace {

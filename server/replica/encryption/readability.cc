@@ -4,8 +4,8 @@
 #include <array>
 #include <limits>
 
-#include "storage/log/batch_scanner.h"
-#include "storage/log/log_directory.h"
+#include "storage/log/batches/batch_scanner.h"
+#include "storage/log/files/log_directory.h"
 
 namespace muir::server {
 namespace {

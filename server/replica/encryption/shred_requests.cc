@@ -10,7 +10,7 @@
 
 #include "server/runtime/log.h"
 #include "storage/disk/posix_disk.h"
-#include "storage/log/log_directory.h"
+#include "storage/log/files/log_directory.h"
 #include "wire/base/stoppable_sleep.h"
 
 namespace muir::server {

@@ -4,7 +4,7 @@
 
 #include "server/errors/replica_errc.h"
 #include "server/runtime/metrics/shard_metrics.h"
-#include "storage/log/errc.h"
+#include "storage/log/files/errc.h"
 
 namespace muir::server {
 namespace {

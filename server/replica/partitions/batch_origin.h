@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "storage/log/leader_epochs.h"
+#include "storage/log/files/leader_epochs.h"
 
 namespace muir::server {
 

@@ -2,8 +2,8 @@
 
 #include <set>
 
-#include "storage/log/file_names.h"
-#include "storage/log/partition_metadata.h"
+#include "storage/log/files/file_names.h"
+#include "storage/log/files/partition_metadata.h"
 
 namespace muir::server {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "server/replica/partitions/resumed_copy_check.h"
 #include "server/runtime/timer_wheel.h"
-#include "storage/log/append_queue.h"
+#include "storage/log/files/append_queue.h"
 #include "storage/log/log.h"
 #include "wire/base/result.h"
 #include "wire/base/task.h"

@@ -6,7 +6,7 @@
 #include "server/replica/partitions/partition.h"
 #include "server/replica/partitions/remote_logs.h"
 #include "server/replica/partitions/returned_replicas.h"
-#include "storage/log/kept_pieces.h"
+#include "storage/log/recovery/kept_pieces.h"
 
 namespace muir::server {
 namespace {

@@ -5,7 +5,7 @@
 #include "server/metadata/deletions.h"
 #include "server/metadata/links/deletion_calls.h"
 #include "server/replica/partitions/hosted_replicas.h"
-#include "storage/log/kept_logs.h"
+#include "storage/log/recovery/kept_logs.h"
 
 namespace muir::server {
 

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "storage/log/offset_checkpoint.h"
+#include "storage/log/files/offset_checkpoint.h"
 
 namespace muir::server {
 

@@ -9,8 +9,8 @@
 #include "server/runtime/metrics/shard_metrics.h"
 #include "server/runtime/troubles.h"
 #include "server/runtime/yield_to_loop.h"
-#include "storage/log/log_encryption.h"
-#include "storage/log/segment_batches.h"
+#include "storage/log/compaction/segment_batches.h"
+#include "storage/log/segment/log_encryption.h"
 
 namespace muir::server {
 namespace {

@@ -15,9 +15,9 @@
 #include "server/replica/partitions/hosted_replicas.h"
 #include "server/runtime/pool.h"
 #include "server/tenancy/quota/cleaner_turns.h"
-#include "storage/log/cleaner_plan.h"
-#include "storage/log/cleaner_throttle.h"
-#include "storage/log/cleaning_round.h"
+#include "storage/log/compaction/cleaner_plan.h"
+#include "storage/log/compaction/cleaner_throttle.h"
+#include "storage/log/compaction/cleaning_round.h"
 
 namespace muir::server {
 

@@ -3,7 +3,7 @@
 #include "server/config/broker_config.h"
 #include "server/config/topic_config.h"
 #include "server/metadata/topic_name.h"
-#include "storage/log/log_config.h"
+#include "storage/log/files/log_config.h"
 
 namespace muir::server {
 

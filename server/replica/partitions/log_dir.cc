@@ -2,8 +2,8 @@
 
 #include "server/errors/replica_errc.h"
 #include "server/runtime/log.h"
-#include "storage/log/checkpoint_file.h"
-#include "storage/log/clean_shutdown_file.h"
+#include "storage/log/files/checkpoint_file.h"
+#include "storage/log/files/clean_shutdown_file.h"
 
 namespace muir::server {
 

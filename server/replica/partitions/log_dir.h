@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "storage/disk/disk.h"
-#include "storage/log/log_directory.h"
-#include "storage/log/offset_checkpoint.h"
+#include "storage/log/files/log_directory.h"
+#include "storage/log/files/offset_checkpoint.h"
 #include "wire/base/ids.h"
 #include "wire/base/result.h"
 #include "wire/base/uuid.h"

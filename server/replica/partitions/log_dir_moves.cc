@@ -6,7 +6,7 @@
 #include "server/replica/partitions/returned_replicas.h"
 #include "server/runtime/log.h"
 #include "server/runtime/metrics/shard_metrics.h"
-#include "storage/log/file_names.h"
+#include "storage/log/files/file_names.h"
 
 namespace muir::server {
 namespace {

@@ -5,11 +5,11 @@
 #include <system_error>
 
 #include "server/runtime/log.h"
-#include "storage/log/checkpoint_file.h"
-#include "storage/log/file_names.h"
-#include "storage/log/leader_epochs.h"
-#include "storage/log/partition_metadata.h"
-#include "storage/log/stray_directories.h"
+#include "storage/log/files/checkpoint_file.h"
+#include "storage/log/files/file_names.h"
+#include "storage/log/files/leader_epochs.h"
+#include "storage/log/files/partition_metadata.h"
+#include "storage/log/files/stray_directories.h"
 #include "storage/log/unsynced_gap.h"
 
 namespace muir::server {

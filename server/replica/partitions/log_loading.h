@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "server/replica/partitions/log_manager.h"
-#include "storage/log/remaining_recovery.h"
+#include "storage/log/recovery/remaining_recovery.h"
 
 namespace muir::server {
 

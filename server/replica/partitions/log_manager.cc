@@ -7,10 +7,10 @@
 #include "server/runtime/log.h"
 #include "server/runtime/troubles.h"
 #include "storage/disk/file_system_sync.h"
-#include "storage/log/file_names.h"
-#include "storage/log/log_directory.h"
-#include "storage/log/log_encryption.h"
-#include "storage/log/new_partition_directories.h"
+#include "storage/log/files/file_names.h"
+#include "storage/log/files/log_directory.h"
+#include "storage/log/files/new_partition_directories.h"
+#include "storage/log/segment/log_encryption.h"
 
 namespace muir::server {
 namespace {

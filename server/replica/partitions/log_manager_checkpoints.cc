@@ -6,7 +6,7 @@
 #include "server/runtime/log.h"
 #include "server/runtime/yield_to_loop.h"
 #include "storage/disk/descriptor_reserve.h"
-#include "storage/log/file_names.h"
+#include "storage/log/files/file_names.h"
 
 namespace muir::server {
 

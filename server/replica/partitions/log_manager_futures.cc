@@ -2,7 +2,7 @@
 
 #include "server/replica/partitions/log_manager.h"
 #include "server/runtime/log.h"
-#include "storage/log/file_names.h"
+#include "storage/log/files/file_names.h"
 
 namespace muir::server {
 namespace {

@@ -2,8 +2,8 @@
 
 #include "server/replica/partitions/log_manager.h"
 #include "server/runtime/log.h"
-#include "storage/log/kept_logs.h"
-#include "storage/log/partition_metadata.h"
+#include "storage/log/files/partition_metadata.h"
+#include "storage/log/recovery/kept_logs.h"
 
 namespace muir::server {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "server/replica/partitions/log_manager.h"
 #include "server/runtime/log.h"
-#include "storage/log/lost_records.h"
+#include "storage/log/recovery/lost_records.h"
 
 namespace muir::server {
 

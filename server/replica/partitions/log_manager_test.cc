@@ -7,7 +7,7 @@
 #include "server/metadata/record_codec.h"
 #include "server/replica/partitions/clean_stop.h"
 #include "server/replica/partitions/partitions_testing.h"
-#include "storage/log/clean_shutdown_file.h"
+#include "storage/log/files/clean_shutdown_file.h"
 
 namespace muir::server {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "server/metadata/metadata_image.h"
 #include "server/replica/partitions/replica_change.h"
-#include "storage/log/append_queue.h"
+#include "storage/log/files/append_queue.h"
 #include "wire/base/task_group.h"
 
 namespace muir::server {

@@ -13,7 +13,7 @@
 #include "server/replica/partitions/stored_batch.h"
 #include "server/runtime/end_of_turn.h"
 #include "server/runtime/metrics/shard_metrics.h"
-#include "storage/log/errc.h"
+#include "storage/log/files/errc.h"
 
 namespace muir::server {
 namespace {

@@ -11,7 +11,7 @@
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/troubles.h"
 #include "storage/encryption/errc.h"
-#include "storage/log/errc.h"
+#include "storage/log/files/errc.h"
 
 namespace muir::server {
 namespace {

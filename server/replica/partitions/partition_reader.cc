@@ -13,7 +13,7 @@
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/metrics/shard_metrics.h"
 #include "server/runtime/yield_to_loop.h"
-#include "storage/log/errc.h"
+#include "storage/log/files/errc.h"
 #include "storage/log/log.h"
 
 namespace muir::server {

@@ -6,7 +6,7 @@
 #include "server/replica/partitions/partition.h"
 #include "server/replica/partitions/special_timestamp.h"
 #include "server/runtime/metrics/shard_metrics.h"
-#include "storage/log/errc.h"
+#include "storage/log/files/errc.h"
 
 namespace muir::server {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "server/runtime/cpu_account.h"
-#include "storage/log/leader_append.h"
+#include "storage/log/producers/leader_append.h"
 
 namespace muir::server {
 

@@ -10,9 +10,9 @@
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "storage/disk/file_system_space.h"
-#include "storage/log/kept_logs.h"
-#include "storage/log/partition_metadata.h"
-#include "storage/log/stray_directories.h"
+#include "storage/log/files/partition_metadata.h"
+#include "storage/log/files/stray_directories.h"
+#include "storage/log/recovery/kept_logs.h"
 
 namespace muir::server {
 namespace {

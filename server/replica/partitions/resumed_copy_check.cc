@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "storage/log/batch_scanner.h"
+#include "storage/log/batches/batch_scanner.h"
 
 namespace muir::server {
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "storage/log/append_queue.h"
+#include "storage/log/files/append_queue.h"
 #include "wire/base/task_group.h"
 
 namespace muir::server {

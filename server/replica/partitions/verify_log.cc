@@ -5,7 +5,7 @@
 #include <fcntl.h>
 
 #include "server/runtime/yield_to_loop.h"
-#include "storage/log/batch_scanner.h"
+#include "storage/log/batches/batch_scanner.h"
 
 namespace muir::server {
 namespace {

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "compat-tests/faults/simulation/system/journal.h"
-#include "storage/log/checkpoint_file.h"
+#include "storage/log/files/checkpoint_file.h"
 #include "wire/base/java_integer.h"
 #include "wire/record/batch.h"
 

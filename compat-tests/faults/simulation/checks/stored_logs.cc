@@ -7,8 +7,8 @@
 
 #include "compat-tests/faults/simulation/clients/partition_requests.h"
 #include "compat-tests/faults/simulation/system/journal.h"
-#include "storage/log/batch_header.h"
-#include "storage/log/transaction_index.h"
+#include "storage/log/batches/batch_header.h"
+#include "storage/log/segment/transaction_index.h"
 #include "wire/record/batch.h"
 
 namespace muir::simulation {

@@ -6,8 +6,8 @@
 #include "compat-tests/faults/simulation/checks/intact_copies.h"
 #include "compat-tests/faults/simulation/clients/response_checks.h"
 #include "compat-tests/faults/simulation/faults/fault.h"
-#include "storage/log/log_mark.h"
-#include "storage/log/segment_inventory.h"
+#include "storage/log/files/log_mark.h"
+#include "storage/log/segment/segment_inventory.h"
 #include "wire/record/batch.h"
 
 namespace muir::simulation {

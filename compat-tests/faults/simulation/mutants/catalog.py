@@ -113,7 +113,7 @@ SIMULATION_MUTANTS = BROKEN_RULES | UNDONE_FIXES
 
 # The history checker of faults/exactly_once has to notice these in a real broker.
 TRANSACTION_MUTANTS: dict[str, Mutant] = {
-    "forgets_producers_at_restart": {"storage/log/log_loader.cc": [
+    "forgets_producers_at_restart": {"storage/log/recovery/log_loader.cc": [
         "{+if (MUTANT) log_.producers.clear(log_.log_end_offset); +}if (!log_.fills_gaps || (params_.clean_shutdown &&"]},
     "reads_beyond_the_stable_offset": {"server/replica/partitions/partition_reader.cc": [
         "return {+MUTANT ? core_.state.high_watermark() : +}core_.log->last_stable_offset();"]},
@@ -128,5 +128,5 @@ TRANSACTION_MUTANTS: dict[str, Mutant] = {
         "partition_->appender().await_committed({+[this] { return MUTANT ? Offset{0} : +}appended_end_{+; }()+},"]},
     "drops_pending_offsets_on_replay": {"server/coordinator/host/state_machine_partition.cc": [
         "{+if (MUTANT && batch.is_transactional()) continue; +}const ProducerId producer = batch.is_transactional() ?"]},
-    "loses_the_aborted_index": {"storage/log/segment_recovery.cc": ["producers.apply(changes, {+MUTANT ? nullptr : +}&aborted);"]},
+    "loses_the_aborted_index": {"storage/log/recovery/segment_recovery.cc": ["producers.apply(changes, {+MUTANT ? nullptr : +}&aborted);"]},
 }

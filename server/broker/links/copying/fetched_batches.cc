@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "storage/log/old_message_header.h"
+#include "storage/log/batches/old_message_header.h"
 #include "wire/record/batch_builder.h"
 #include "wire/record/legacy_batch.h"
 

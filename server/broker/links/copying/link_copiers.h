@@ -8,7 +8,7 @@
 
 #include "server/broker/links/context/link_context.h"
 #include "server/metadata/metadata_subscriber.h"
-#include "storage/log/append_queue.h"
+#include "storage/log/files/append_queue.h"
 #include "wire/base/task_group.h"
 
 namespace muir::server {

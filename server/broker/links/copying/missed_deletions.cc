@@ -4,8 +4,8 @@
 #include <bit>
 
 #include "server/broker/links/copying/fetched_batches.h"
-#include "storage/log/cleaner_offset_map.h"
-#include "storage/log/record_retention.h"
+#include "storage/log/compaction/cleaner_offset_map.h"
+#include "storage/log/compaction/record_retention.h"
 #include "wire/record/record.h"
 
 namespace muir::server {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "server/metadata/links/link_error.h"
-#include "storage/log/cleaned_transactions.h"
+#include "storage/log/compaction/cleaned_transactions.h"
 #include "wire/base/uuid.h"
 #include "wire/record/batch.h"
 #include "wire/record/batch_builder.h"

@@ -11,7 +11,7 @@
 #include "server/broker/links/mirror/metadata_mirror.h"
 #include "server/broker/links/source/source_cluster.h"
 #include "server/broker/links/state/state_follower.h"
-#include "storage/log/append_queue.h"
+#include "storage/log/files/append_queue.h"
 
 namespace muir::server {
 

@@ -9,7 +9,7 @@
 #include "server/broker/services/broker_services.h"
 #include "server/replica/partitions/hosted_replicas.h"
 #include "server/runtime/yield_to_loop.h"
-#include "storage/log/state_records.h"
+#include "storage/log/batches/state_records.h"
 #include "wire/record/batch.h"
 #include "wire/record/batch_builder.h"
 
