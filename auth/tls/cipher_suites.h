@@ -5,7 +5,7 @@
 
 #include <openssl/ssl.h>
 
-#include "auth/tls/tls_error.h"
+#include "auth/tls/base/tls_error.h"
 
 namespace muir::auth {
 

@@ -2,8 +2,8 @@
 
 #include <openssl/ssl.h>
 
-#include "auth/tls/certificates_testing.h"
-#include "auth/tls/openssl_handles.h"
+#include "auth/tls/base/certificates_testing.h"
+#include "auth/tls/base/openssl_handles.h"
 #include "auth/tls/peer_testing.h"
 
 namespace muir::auth {

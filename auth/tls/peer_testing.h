@@ -6,9 +6,9 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
-#include "auth/tls/files_testing.h"
-#include "auth/tls/openssl_handles.h"
-#include "auth/tls/stores.h"
+#include "auth/tls/base/files_testing.h"
+#include "auth/tls/base/openssl_handles.h"
+#include "auth/tls/stores/stores.h"
 #include "auth/tls/tls_filter.h"
 
 namespace muir::auth {

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "auth/tls/openssl_handles.h"
-#include "auth/tls/tls_error.h"
-#include "auth/tls/tls_settings.h"
+#include "auth/tls/base/openssl_handles.h"
+#include "auth/tls/base/tls_error.h"
+#include "auth/tls/base/tls_settings.h"
 
 namespace muir::auth {
 

@@ -8,7 +8,7 @@
 
 #include <openssl/kdf.h>
 
-#include "auth/tls/openssl_handles.h"
+#include "auth/tls/base/openssl_handles.h"
 
 namespace muir::auth {
 namespace {

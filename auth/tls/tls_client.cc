@@ -1,7 +1,7 @@
 #include "auth/tls/tls_client.h"
 
 #include "auth/tls/protocol_choice.h"
-#include "auth/tls/stores.h"
+#include "auth/tls/stores/stores.h"
 
 namespace muir::auth {
 

@@ -5,11 +5,11 @@
 #include <string>
 #include <utility>
 
-#include "auth/tls/openssl_handles.h"
-#include "auth/tls/peer_trust.h"
-#include "auth/tls/store_identity.h"
-#include "auth/tls/tls_error.h"
-#include "auth/tls/tls_settings.h"
+#include "auth/tls/base/openssl_handles.h"
+#include "auth/tls/base/tls_error.h"
+#include "auth/tls/base/tls_settings.h"
+#include "auth/tls/stores/store_identity.h"
+#include "auth/tls/trust/peer_trust.h"
 
 namespace muir::auth {
 

@@ -6,12 +6,12 @@
 #include <openssl/err.h>
 #include <openssl/sha.h>
 
+#include "auth/tls/base/distinguished_name.h"
 #include "auth/tls/cipher_suites.h"
 #include "auth/tls/client_hello.h"
-#include "auth/tls/distinguished_name.h"
 #include "auth/tls/protocol_choice.h"
 #include "auth/tls/send_key.h"
-#include "auth/tls/stores.h"
+#include "auth/tls/stores/stores.h"
 
 namespace muir::auth {
 namespace {

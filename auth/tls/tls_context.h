@@ -7,14 +7,14 @@
 #include <vector>
 
 #include "auth/acl/principal.h"
-#include "auth/tls/key_choice.h"
-#include "auth/tls/openssl_handles.h"
-#include "auth/tls/peer_trust.h"
-#include "auth/tls/principal_mapper.h"
-#include "auth/tls/store_contents.h"
-#include "auth/tls/store_identity.h"
+#include "auth/tls/base/openssl_handles.h"
+#include "auth/tls/base/tls_settings.h"
+#include "auth/tls/stores/key_choice.h"
+#include "auth/tls/stores/store_contents.h"
+#include "auth/tls/stores/store_identity.h"
 #include "auth/tls/ticket_keys.h"
-#include "auth/tls/tls_settings.h"
+#include "auth/tls/trust/peer_trust.h"
+#include "auth/tls/trust/principal_mapper.h"
 #include "wire/base/clock.h"
 
 namespace muir::auth {

@@ -7,8 +7,8 @@
 #include <openssl/err.h>
 #include <openssl/rand.h>
 
-#include "auth/tls/key_choice.h"
-#include "auth/tls/pem.h"
+#include "auth/tls/stores/key_choice.h"
+#include "auth/tls/stores/pem.h"
 #include "auth/tls/tls_context.h"
 
 namespace muir::auth {

@@ -4,12 +4,12 @@
 #include <optional>
 #include <string_view>
 
+#include "auth/tls/base/tls_settings.h"
 #include "auth/tls/client_hello.h"
-#include "auth/tls/peer_trust.h"
-#include "auth/tls/principal_mapper.h"
-#include "auth/tls/revocations.h"
-#include "auth/tls/store_contents.h"
-#include "auth/tls/tls_settings.h"
+#include "auth/tls/stores/store_contents.h"
+#include "auth/tls/trust/peer_trust.h"
+#include "auth/tls/trust/principal_mapper.h"
+#include "auth/tls/trust/revocations.h"
 
 namespace muir::auth {
 

@@ -6,7 +6,7 @@
 #include <openssl/err.h>
 
 #include "auth/tls/byte_bio.h"
-#include "auth/tls/certificate_ids.h"
+#include "auth/tls/trust/certificate_ids.h"
 
 namespace muir::auth {
 namespace {

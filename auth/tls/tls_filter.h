@@ -5,7 +5,7 @@
 #include <string>
 
 #include "auth/acl/principal.h"
-#include "auth/tls/openssl_handles.h"
+#include "auth/tls/base/openssl_handles.h"
 #include "auth/tls/send_key.h"
 #include "auth/tls/tls_client.h"
 #include "auth/tls/tls_context.h"

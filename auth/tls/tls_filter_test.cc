@@ -5,7 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "auth/tls/distinguished_name.h"
+#include "auth/tls/base/distinguished_name.h"
 #include "auth/tls/openssl_server_testing.h"
 #include "auth/tls/peer_testing.h"
 

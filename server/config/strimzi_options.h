@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "auth/tls/tls_settings.h"
+#include "auth/tls/base/tls_settings.h"
 #include "server/config/config_error.h"
 #include "server/config/config_value.h"
 

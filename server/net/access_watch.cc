@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "auth/tls/certificate_ids.h"
+#include "auth/tls/trust/certificate_ids.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/net/current_tls.h"
 #include "server/request/client_proof.h"

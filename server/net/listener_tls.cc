@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "auth/tls/certificate_ids.h"
-#include "auth/tls/stores.h"
+#include "auth/tls/stores/stores.h"
+#include "auth/tls/trust/certificate_ids.h"
 #include "server/config/config_text.h"
 #include "server/config/listener_values.h"
 #include "server/runtime/log.h"

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "auth/tls/revocations.h"
 #include "auth/tls/tls_context.h"
+#include "auth/tls/trust/revocations.h"
 #include "server/config/broker_config.h"
 #include "server/transport/file_stamp.h"
 #include "wire/base/clock.h"
@@ -27,7 +27,7 @@ ConfigError cannot_set_up_client(const std::string& listener, const auth::TlsErr
 
 inline constexpr std::string_view kRevocationListKey = "muir.ssl.crl.location";
 
-// The client certificates that a listener accepts, by the ids of auth/tls/certificate_ids.h.
+// The client certificates that a listener accepts, by the ids of auth/tls/trust/certificate_ids.h.
 struct ListenerTrust {
   std::set<std::string, std::less<>> anchors;            // Empty if it requests none, or has no trust store.
   std::shared_ptr<const auth::Revocations> revocations;  // May be null.

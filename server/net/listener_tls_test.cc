@@ -5,7 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "auth/tls/files_testing.h"
+#include "auth/tls/base/files_testing.h"
 
 namespace muir::server {
 namespace {

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 #include <openssl/pem.h>
 
-#include "auth/tls/certificates_testing.h"
+#include "auth/tls/base/certificates_testing.h"
 #include "auth/tls/trial_handshake.h"
 
 namespace muir::server {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "auth/tls/tls_settings.h"
+#include "auth/tls/base/tls_settings.h"
 
 namespace muir::server {
 

@@ -4,9 +4,9 @@
 #include <optional>
 #include <string>
 
+#include "auth/tls/base/tls_error.h"
+#include "auth/tls/base/tls_settings.h"
 #include "auth/tls/tls_client.h"
-#include "auth/tls/tls_error.h"
-#include "auth/tls/tls_settings.h"
 #include "server/config/client_login.h"
 
 namespace muir::server {

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "auth/tls/openssl_handles.h"
+#include "auth/tls/base/openssl_handles.h"
 
 namespace muir::server {
 

@@ -7,8 +7,8 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
-#include "auth/tls/distinguished_name.h"
-#include "auth/tls/subject_names.h"
+#include "auth/tls/base/distinguished_name.h"
+#include "auth/tls/base/subject_names.h"
 #include "server/net/current_tls.h"
 #include "server/proxy/route_maker.h"
 #include "server/transport/client_stores.h"

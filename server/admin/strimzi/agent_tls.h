@@ -3,7 +3,7 @@
 #include <optional>
 #include <string>
 
-#include "auth/tls/tls_settings.h"
+#include "auth/tls/base/tls_settings.h"
 #include "server/config/config_error.h"
 
 namespace muir::server {

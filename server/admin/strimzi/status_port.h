@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "auth/tls/tls_settings.h"
+#include "auth/tls/base/tls_settings.h"
 #include "server/admin/strimzi/reporter_format.h"
 #include "server/config/config_error.h"
 

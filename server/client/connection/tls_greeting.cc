@@ -2,7 +2,7 @@
 
 #include <openssl/err.h>
 
-#include "auth/tls/openssl_handles.h"
+#include "auth/tls/base/openssl_handles.h"
 #include "server/client/connection/socket.h"
 
 namespace muir::server {

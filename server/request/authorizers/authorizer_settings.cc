@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
-#include "auth/tls/trusted_pem.h"
+#include "auth/tls/stores/trusted_pem.h"
 #include "server/config/authorizer_config.h"
 #include "server/config/config_text.h"
 #include "server/config/sasl_strimzi.h"

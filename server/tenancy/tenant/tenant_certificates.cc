@@ -9,9 +9,9 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
-#include "auth/tls/distinguished_name.h"
-#include "auth/tls/pem.h"
-#include "auth/tls/subject_names.h"
+#include "auth/tls/base/distinguished_name.h"
+#include "auth/tls/base/subject_names.h"
+#include "auth/tls/stores/pem.h"
 #include "auth/tls/tls_context.h"
 #include "server/config/config_text.h"
 #include "server/config/ip_network.h"

@@ -10,8 +10,8 @@
 #include <fmt/format.h>
 
 #include "auth/sasl/digest.h"
+#include "auth/tls/stores/trusted_pem.h"
 #include "auth/tls/tls_credentials.h"
-#include "auth/tls/trusted_pem.h"
 #include "server/config/config_text.h"
 #include "server/tenancy/tenant/tenant_certificates.h"
 

@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "auth/tls/trusted_pem.h"
+#include "auth/tls/stores/trusted_pem.h"
 #include "server/config/client_keys.h"
 #include "server/config/config_text.h"
 #include "server/runtime/http/http_text.h"

@@ -1,7 +1,7 @@
 #include <string>
 #include <utility>
 
-#include "auth/tls/trusted_pem.h"
+#include "auth/tls/stores/trusted_pem.h"
 #include "server/config/strimzi_options.h"
 #include "server/runtime/http/http_text.h"
 #include "server/transport/tokens/login_handlers.h"

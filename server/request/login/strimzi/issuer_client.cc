@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "auth/claims/claim_values.h"
-#include "auth/tls/trusted_pem.h"
+#include "auth/tls/stores/trusted_pem.h"
 #include "server/config/config_text.h"
 #include "server/runtime/http/http_text.h"
 #include "server/runtime/http/url_fetch.h"
