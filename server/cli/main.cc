@@ -22,7 +22,7 @@
 #include "server/cli/records/consume_command.h"
 #include "server/cli/records/produce_command.h"
 #include "server/cli/tiered/tiered_command.h"
-#include "server/config/login_config_file.h"
+#include "server/config/files/login_config_file.h"
 #include "server/process/configuration_file.h"
 #include "server/process/program_files.h"
 #include "server/process/run_broker.h"

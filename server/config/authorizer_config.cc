@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
-#include "server/config/sasl_strimzi.h"
+#include "server/config/files/config_text.h"
+#include "server/config/listeners/sasl_strimzi.h"
 
 namespace muir::server {
 namespace {

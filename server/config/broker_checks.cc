@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
-#include "server/config/group_bounds.h"
+#include "server/config/files/config_text.h"
+#include "server/config/keys/group_bounds.h"
 
 namespace muir::server {
 namespace {

@@ -9,10 +9,10 @@
 #include <string_view>
 #include <vector>
 
-#include "server/config/config_error.h"
-#include "server/config/config_value.h"
-#include "server/config/endpoint.h"
-#include "server/config/shard_placement.h"
+#include "server/config/files/config_error.h"
+#include "server/config/keys/config_value.h"
+#include "server/config/keys/endpoint.h"
+#include "server/config/machine/shard_placement.h"
 #include "wire/base/ids.h"
 
 namespace muir::server {

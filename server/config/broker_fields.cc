@@ -6,9 +6,9 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
-#include "server/config/config_text.h"
-#include "server/config/map_entries.h"
-#include "server/config/memory_share.h"
+#include "server/config/files/config_text.h"
+#include "server/config/files/map_entries.h"
+#include "server/config/machine/memory_share.h"
 
 namespace muir::server {
 namespace {

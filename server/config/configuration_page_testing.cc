@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_value.h"
-#include "server/config/documentation.h"
-#include "server/config/key_table.h"
+#include "server/config/keys/config_value.h"
+#include "server/config/keys/documentation.h"
+#include "server/config/keys/key_table.h"
 
 namespace muir::server {
 namespace {

@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "server/config/broker_config.h"
-#include "server/config/key_values.h"
-#include "server/config/metric_reporters.h"
+#include "server/config/keys/key_values.h"
+#include "server/config/keys/metric_reporters.h"
 
 namespace muir::server {
 namespace {

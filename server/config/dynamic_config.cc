@@ -5,10 +5,10 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
-#include "server/config/key_table.h"
-#include "server/config/metric_reporters.h"
-#include "server/config/old_settings.h"
+#include "server/config/files/config_text.h"
+#include "server/config/keys/key_table.h"
+#include "server/config/keys/metric_reporters.h"
+#include "server/config/keys/old_settings.h"
 #include "server/config/protection.h"
 #include "server/config/reconfiguration.h"
 

@@ -6,15 +6,15 @@
 #include <fmt/format.h>
 
 #include "server/config/authorizer_config.h"
-#include "server/config/config_text.h"
 #include "server/config/cruise_control_config.h"
-#include "server/config/key_suggestion.h"
-#include "server/config/key_table.h"
-#include "server/config/listener_keys.h"
-#include "server/config/metric_reporters.h"
+#include "server/config/files/config_text.h"
+#include "server/config/keys/key_suggestion.h"
+#include "server/config/keys/key_table.h"
+#include "server/config/keys/metric_reporters.h"
+#include "server/config/keys/streams_plugins.h"
+#include "server/config/keys/tiered_keys.h"
+#include "server/config/listeners/listener_keys.h"
 #include "server/config/static_quota_config.h"
-#include "server/config/streams_plugins.h"
-#include "server/config/tiered_keys.h"
 #include "server/config/topic_policy.h"
 
 namespace muir::server {

@@ -4,10 +4,10 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
-#include "server/config/key_table.h"
-#include "server/config/sasl_listener.h"
-#include "server/config/sasl_strimzi.h"
+#include "server/config/files/config_text.h"
+#include "server/config/keys/key_table.h"
+#include "server/config/listeners/sasl_listener.h"
+#include "server/config/listeners/sasl_strimzi.h"
 
 namespace muir::server {
 namespace {

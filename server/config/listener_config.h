@@ -1,7 +1,7 @@
 #pragma once
 
 #include "server/config/broker_config.h"
-#include "server/config/key_values.h"
+#include "server/config/keys/key_values.h"
 
 namespace muir::server {
 

@@ -2,9 +2,9 @@
 
 #include <charconv>
 
-#include "server/config/config_text.h"
-#include "server/config/config_value.h"
-#include "server/config/key_table.h"
+#include "server/config/files/config_text.h"
+#include "server/config/keys/config_value.h"
+#include "server/config/keys/key_table.h"
 #include "wire/base/check.h"
 
 namespace muir::server {

@@ -4,10 +4,10 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
-#include "server/config/endpoint.h"
+#include "server/config/files/config_text.h"
 #include "server/config/ineffective_keys.h"
-#include "server/config/key_table.h"
+#include "server/config/keys/endpoint.h"
+#include "server/config/keys/key_table.h"
 #include "server/config/protection.h"
 
 namespace muir::server {

@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
-#include "server/config/config_error.h"
-#include "server/config/config_key.h"
+#include "server/config/files/config_error.h"
+#include "server/config/keys/config_key.h"
 
 namespace muir::server {
 

@@ -6,10 +6,10 @@
 #include <fmt/format.h>
 
 #include "server/config/authorizer_config.h"
-#include "server/config/config_text.h"
-#include "server/config/config_value.h"
-#include "server/config/key_table.h"
-#include "server/config/sasl_strimzi.h"
+#include "server/config/files/config_text.h"
+#include "server/config/keys/config_value.h"
+#include "server/config/keys/key_table.h"
+#include "server/config/listeners/sasl_strimzi.h"
 #include "server/config/static_quota_config.h"
 
 namespace muir::server {

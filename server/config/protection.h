@@ -4,8 +4,8 @@
 #include <string_view>
 #include <vector>
 
-#include "server/config/config_error.h"
-#include "server/config/endpoint.h"
+#include "server/config/files/config_error.h"
+#include "server/config/keys/endpoint.h"
 
 namespace muir::server {
 

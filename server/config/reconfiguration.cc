@@ -5,14 +5,14 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
 #include "server/config/dynamic_config.h"
-#include "server/config/key_table.h"
-#include "server/config/listener_keys.h"
+#include "server/config/files/config_text.h"
+#include "server/config/keys/key_table.h"
+#include "server/config/keys/tiered_retention.h"
 #include "server/config/listener_values.h"
+#include "server/config/listeners/listener_keys.h"
+#include "server/config/listeners/sasl_oauth.h"
 #include "server/config/protection.h"
-#include "server/config/sasl_oauth.h"
-#include "server/config/tiered_retention.h"
 #include "wire/base/java_integer.h"
 
 namespace muir::server {

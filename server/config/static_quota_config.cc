@@ -6,10 +6,10 @@
 
 #include <fmt/format.h>
 
-#include "server/config/client_keys.h"
-#include "server/config/config_text.h"
-#include "server/config/iso_duration.h"
-#include "server/config/key_values.h"
+#include "server/config/files/config_text.h"
+#include "server/config/files/iso_duration.h"
+#include "server/config/keys/client_keys.h"
+#include "server/config/keys/key_values.h"
 
 namespace muir::server {
 namespace {

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 #include "wire/codec/error_code.h"
 
 namespace muir::server {

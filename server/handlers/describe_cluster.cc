@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "server/config/broker_clock.h"
+#include "server/config/machine/broker_clock.h"
 #include "server/kraft/channel/node_services.h"
 #include "server/kraft/quorum/active_controller.h"
 #include "server/metadata/listener_view.h"

@@ -8,9 +8,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "server/config/describe.h"
-#include "server/config/documentation.h"
-#include "server/config/topic_describer.h"
+#include "server/config/keys/documentation.h"
+#include "server/config/topics/describe.h"
+#include "server/config/topics/topic_describer.h"
 #include "server/errors/api_error.h"
 #include "server/handlers/steps/effective_config.h"
 #include "server/handlers/steps/tenant_administration.h"

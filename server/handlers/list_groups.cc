@@ -1,7 +1,7 @@
 #include <algorithm>
 
 #include "server/broker/services/broker_services.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"

@@ -3,7 +3,7 @@
 #include "server/broker/services/broker_services.h"
 #include "server/broker/share/share_group_service.h"
 #include "server/broker/share/share_services.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/metadata/metadata_image.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "server/broker/services/broker_services.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/coordinator/host/coordinator_error.h"
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/coordinator/streams_group/request_checks.h"

@@ -1,5 +1,5 @@
 #include "server/broker/services/broker_services.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/coordinator/streams_group/streams_groups.h"
 #include "server/metadata/metadata_cache.h"

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "server/config/schema_keys.h"
+#include "server/config/keys/schema_keys.h"
 #include "server/metadata/bucket_map.h"
 #include "server/metadata/config_resource.h"
 #include "server/metadata/topic_name.h"

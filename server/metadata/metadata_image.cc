@@ -1,7 +1,7 @@
 #include "server/metadata/metadata_image.h"
 
-#include "server/config/config_text.h"
-#include "server/config/topic_values.h"
+#include "server/config/files/config_text.h"
+#include "server/config/topics/topic_values.h"
 #include "server/metadata/errc.h"
 #include "server/metadata/record_codec.h"
 #include "wire/codec/valid_text.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "server/config/endpoint.h"
+#include "server/config/keys/endpoint.h"
 #include "server/request/login/sasl_session.h"
 #include "server/request/session.h"
 #include "server/transport/transport.h"

@@ -4,7 +4,7 @@
 
 #include "auth/tls/stores/stores.h"
 #include "auth/tls/trust/certificate_ids.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/config/listener_values.h"
 #include "server/runtime/log.h"
 #include "server/transport/kernel_tls.h"

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-#include "server/config/endpoint.h"
+#include "server/config/keys/endpoint.h"
 #include "server/runtime/socket_poll.h"
 #include "server/transport/transport.h"
 #include "wire/base/owned_fd.h"

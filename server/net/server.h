@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "server/config/endpoint.h"
-#include "server/config/proxy_protocol_config.h"
+#include "server/config/keys/endpoint.h"
+#include "server/config/listeners/proxy_protocol_config.h"
 #include "server/net/connection.h"
 #include "server/net/connection_quota.h"
 #include "server/net/connection_runner.h"

@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "server/config/broker_config.h"
-#include "server/config/memory_share.h"
+#include "server/config/machine/memory_share.h"
 #include "server/net/server.h"
 #include "wire/base/check.h"
 

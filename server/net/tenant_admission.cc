@@ -5,7 +5,7 @@
 
 #include <sys/resource.h>
 
-#include "server/config/memory_share.h"
+#include "server/config/machine/memory_share.h"
 #include "server/request/login/tenant_logins.h"
 #include "server/request/tenancy.h"
 #include "server/runtime/log.h"

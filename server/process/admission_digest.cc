@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 
 #include "auth/sasl/digest.h"
-#include "server/config/proxy_protocol_config.h"
-#include "server/config/sasl_listener.h"
+#include "server/config/listeners/proxy_protocol_config.h"
+#include "server/config/listeners/sasl_listener.h"
 #include "server/tenancy/tenant/tenant_settings.h"
 
 namespace muir::server {

@@ -14,7 +14,7 @@
 #include "server/broker/services/broker_services.h"
 #include "server/broker/share/share_group_service.h"
 #include "server/broker/share/share_services.h"
-#include "server/config/endpoint.h"
+#include "server/config/keys/endpoint.h"
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/coordinator/host/share_coordinator.h"
 #include "server/coordinator/host/share_state_client.h"

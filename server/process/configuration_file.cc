@@ -5,10 +5,10 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_providers.h"
-#include "server/config/login_config_file.h"
+#include "server/config/files/config_providers.h"
+#include "server/config/files/login_config_file.h"
+#include "server/config/listeners/sasl_listener.h"
 #include "server/config/protection.h"
-#include "server/config/sasl_listener.h"
 #include "server/process/start_refusals.h"
 #include "server/runtime/http/url_fetch.h"
 

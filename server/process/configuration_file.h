@@ -7,7 +7,7 @@
 #include "server/config/broker_config.h"
 #include "server/config/container/container_settings.h"
 #include "server/config/container/variable_lines.h"
-#include "server/config/settings_file.h"
+#include "server/config/files/settings_file.h"
 #include "server/kraft/quorum/first_format.h"
 
 namespace muir::server {

@@ -5,7 +5,7 @@
 #include "server/admin/http/request_gate.h"
 #include "server/client/connection/broker_client.h"
 #include "server/client/schemas/schema_registry.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/process/authorizer_of.h"
 #include "server/process/version.h"
 

@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "server/config/endpoint.h"
+#include "server/config/keys/endpoint.h"
 #include "server/kraft/channel/controller_channel.h"
 #include "server/kraft/controller/broker_config_schema.h"
 #include "server/kraft/controller/controller.h"

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "server/config/processors.h"
+#include "server/config/machine/processors.h"
 
 namespace muir::server {
 namespace {

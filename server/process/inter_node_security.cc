@@ -5,10 +5,10 @@
 #include <fmt/format.h>
 
 #include "auth/sasl/sasl_client.h"
-#include "server/config/config_text.h"
 #include "server/config/dynamic_config.h"
-#include "server/config/listener_keys.h"
+#include "server/config/files/config_text.h"
 #include "server/config/listener_values.h"
+#include "server/config/listeners/listener_keys.h"
 #include "server/net/listener_tls.h"
 #include "server/runtime/log.h"
 #include "server/transport/tokens/token_keys.h"

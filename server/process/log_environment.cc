@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/runtime/log.h"
 #include "server/runtime/logger_tree.h"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "server/config/sasl_oauth.h"
+#include "server/config/listeners/sasl_oauth.h"
 #include "server/kraft/quorum/metadata_quorum.h"
 #include "server/kraft/quorum/stored_metadata.h"
 #include "server/metadata/record_codec.h"

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/config/endpoint.h"
+#include "server/config/keys/endpoint.h"
 #include "server/net/server.h"
 #include "server/net/tls_reload.h"
 #include "server/process/connection_limits.h"

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "server/config/sasl_kerberos.h"
+#include "server/config/listeners/sasl_kerberos.h"
 #include "server/net/current_tls.h"
 #include "server/request/login/strimzi/strimzi_start.h"
 

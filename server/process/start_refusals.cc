@@ -5,11 +5,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "server/config/config_text.h"
-#include "server/config/key_table.h"
-#include "server/config/login_config_file.h"
+#include "server/config/files/config_text.h"
+#include "server/config/files/login_config_file.h"
+#include "server/config/keys/key_table.h"
+#include "server/config/listeners/sasl_strimzi.h"
 #include "server/config/protection.h"
-#include "server/config/sasl_strimzi.h"
 #include "server/config/tiering/tiered_store.h"
 #include "server/kraft/quorum/stored_metadata.h"
 #include "server/kraft/quorum/unsupported_metadata.h"

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "server/config/broker_config.h"
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 #include "server/kraft/quorum/metadata_log.h"
 #include "server/kraft/quorum/metadata_quorum.h"
 #include "server/metadata/metadata_image.h"

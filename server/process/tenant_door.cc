@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "server/config/sasl_listener.h"
+#include "server/config/listeners/sasl_listener.h"
 #include "server/metadata/metadata_image.h"
 #include "server/net/server.h"
 #include "server/proxy/proxy_services.h"

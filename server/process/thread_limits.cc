@@ -6,7 +6,7 @@
 #include <fmt/ranges.h>
 #include <sys/resource.h>
 
-#include "server/config/control_group.h"
+#include "server/config/machine/control_group.h"
 
 namespace muir::server {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 #include "wire/base/owned_fd.h"
 
 // A broker reports on its upgrades in a file in memory, one line for each event.  `muir upgrade` finds the file in

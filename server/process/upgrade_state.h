@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 #include "server/net/handover.h"
 
 namespace muir::server {

@@ -8,9 +8,9 @@
 #include <fmt/format.h>
 
 #include "server/config/authorizer_config.h"
-#include "server/config/config_text.h"
-#include "server/config/key_table.h"
-#include "server/config/sasl_oauth.h"
+#include "server/config/files/config_text.h"
+#include "server/config/keys/key_table.h"
+#include "server/config/listeners/sasl_oauth.h"
 
 namespace muir::server {
 namespace {

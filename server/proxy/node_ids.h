@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 #include "server/tenancy/tenant/node_numbers.h"
 
 namespace muir::server {

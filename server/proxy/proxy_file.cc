@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "server/config/file_letters.h"
+#include "server/config/files/file_letters.h"
 #include "server/proxy/rule_review.h"
 #include "server/runtime/log.h"
 #include "wire/base/read_file.h"

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "server/config/settings_file.h"
+#include "server/config/files/settings_file.h"
 #include "server/proxy/proxy_settings.h"
 
 namespace muir::server {

@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/transport/tokens/token_keys.h"
 #include "wire/base/check.h"
 #include "wire/base/closest_name.h"

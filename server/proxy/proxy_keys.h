@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
-#include "server/config/config_error.h"
-#include "server/config/key_values.h"
+#include "server/config/files/config_error.h"
+#include "server/config/keys/key_values.h"
 
 namespace muir::server {
 

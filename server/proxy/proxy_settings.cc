@@ -6,9 +6,9 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
-#include "server/config/key_table.h"
-#include "server/config/memory_share.h"
+#include "server/config/files/config_text.h"
+#include "server/config/keys/key_table.h"
+#include "server/config/machine/memory_share.h"
 #include "server/proxy/access/access_rules.h"
 #include "server/proxy/listener_config.h"
 #include "server/proxy/listener_link.h"

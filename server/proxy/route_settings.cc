@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/proxy/proxy_keys.h"
 #include "server/tenancy/tenant/tenant_settings.h"
 #include "server/transport/client_tls.h"

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "server/config/client_login.h"
-#include "server/config/endpoint.h"
+#include "server/config/keys/endpoint.h"
+#include "server/config/listeners/client_login.h"
 #include "server/proxy/broker_addresses.h"
 #include "server/transport/node_security.h"
 

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/proxy/access/acl_rule.h"
 #include "server/proxy/access/rule_flaws.h"
 

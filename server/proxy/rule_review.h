@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "server/config/properties.h"
+#include "server/config/files/properties.h"
 #include "server/proxy/proxy_settings.h"
 
 namespace muir::server {

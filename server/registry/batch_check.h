@@ -1,6 +1,6 @@
 #pragma once
 
-#include "server/config/schema_keys.h"
+#include "server/config/keys/schema_keys.h"
 #include "server/registry/parsed_schemas.h"
 #include "wire/base/bytes.h"
 #include "wire/record/record_summary.h"

@@ -10,8 +10,8 @@
 
 #include "auth/acl/acl.h"
 #include "auth/sasl/scram_credential.h"
-#include "server/config/config_text.h"
 #include "server/config/connection_resource.h"
+#include "server/config/files/config_text.h"
 #include "server/config/tenant_resource.h"
 #include "server/metadata/config_resource.h"
 #include "server/metadata/links/link_call.h"

@@ -7,7 +7,7 @@
 
 #include "auth/acl/principal.h"
 #include "auth/acl/recently_allowed.h"
-#include "server/config/endpoint.h"
+#include "server/config/keys/endpoint.h"
 #include "server/request/shard_affinity.h"
 #include "wire/base/clock.h"
 #include "wire/base/ids.h"

@@ -1,7 +1,7 @@
 #include "server/transport/client_tls.h"
 
-#include "server/config/client_keys.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
+#include "server/config/keys/client_keys.h"
 
 namespace muir::server {
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 #include "server/transport/node_security.h"
 
 namespace muir::server {

@@ -7,7 +7,7 @@
 #include "auth/tls/base/tls_error.h"
 #include "auth/tls/base/tls_settings.h"
 #include "auth/tls/tls_client.h"
-#include "server/config/client_login.h"
+#include "server/config/listeners/client_login.h"
 
 namespace muir::server {
 

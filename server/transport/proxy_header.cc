@@ -9,7 +9,7 @@
 #include <arpa/inet.h>
 #include <fmt/format.h>
 
-#include "server/config/ip_network.h"
+#include "server/config/listeners/ip_network.h"
 #include "server/runtime/printed_address.h"
 
 namespace muir::server {

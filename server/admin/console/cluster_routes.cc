@@ -14,7 +14,7 @@
 #include "server/client/admin/transactions.h"
 #include "server/client/links/deletion_client.h"
 #include "server/client/tiering/tiered_usage.h"
-#include "server/config/documentation.h"
+#include "server/config/keys/documentation.h"
 
 namespace muir::server::console {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "auth/acl/authorizer.h"
 #include "server/admin/http/http_message.h"
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 
 namespace muir::server {
 

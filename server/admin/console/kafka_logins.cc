@@ -5,8 +5,8 @@
 
 #include "auth/sasl/digest.h"
 #include "server/admin/console/console_dialer.h"
-#include "server/config/config_text.h"
-#include "server/config/settings_file.h"
+#include "server/config/files/config_text.h"
+#include "server/config/files/settings_file.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {

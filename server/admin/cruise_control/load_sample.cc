@@ -5,7 +5,7 @@
 
 #include "server/admin/metrics/metric_sources.h"
 #include "server/broker/services/broker_services.h"
-#include "server/config/processors.h"
+#include "server/config/machine/processors.h"
 #include "server/metadata/metadata_cache.h"
 #include "server/runtime/yield_to_loop.h"
 

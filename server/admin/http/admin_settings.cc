@@ -9,7 +9,7 @@
 #include <fmt/format.h>
 #include <strings.h>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 
 namespace muir::server {
 namespace {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "server/admin/http/admin_role.h"
-#include "server/config/config_error.h"
-#include "server/config/ip_network.h"
+#include "server/config/files/config_error.h"
+#include "server/config/listeners/ip_network.h"
 
 namespace muir::server {
 

@@ -8,7 +8,7 @@
 #include <openssl/crypto.h>
 #include <openssl/sha.h>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "wire/base/read_file.h"
 #include "wire/base/text.h"
 #include "wire/codec/base64.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/runtime/printed_address.h"
 
 namespace muir::server {

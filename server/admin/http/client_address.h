@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "server/admin/http/http_parsing.h"
-#include "server/config/ip_network.h"
+#include "server/config/listeners/ip_network.h"
 
 namespace muir::server {
 

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "server/admin/metrics/writers.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 
 namespace muir::server {
 namespace {

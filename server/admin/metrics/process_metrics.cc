@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "server/admin/metrics/writers.h"
-#include "server/config/memory_share.h"
+#include "server/config/machine/memory_share.h"
 
 namespace muir::server {
 namespace {

@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "auth/tls/tls_context.h"
+#include "server/config/files/properties.h"
 #include "server/config/kubernetes/api_client.h"
-#include "server/config/properties.h"
 #include "wire/base/clock.h"
 #include "wire/base/read_file.h"
 

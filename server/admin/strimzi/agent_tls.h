@@ -4,7 +4,7 @@
 #include <string>
 
 #include "auth/tls/base/tls_settings.h"
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 
 namespace muir::server {
 

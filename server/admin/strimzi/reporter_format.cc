@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
-#include "server/config/config_text.h"
-#include "server/config/metric_reporters.h"
+#include "server/config/files/config_text.h"
+#include "server/config/keys/metric_reporters.h"
 
 namespace muir::server {
 namespace {

@@ -7,7 +7,7 @@
 #include <re2/re2.h>
 
 #include "server/admin/strimzi/agent_tls.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 
 namespace muir::server {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "auth/tls/base/tls_settings.h"
 #include "server/admin/strimzi/reporter_format.h"
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 
 namespace muir::server {
 

@@ -4,7 +4,7 @@
 
 #include "server/broker/cluster/registration_refusal.h"
 #include "server/config/encryption_settings.h"
-#include "server/config/old_settings.h"
+#include "server/config/keys/old_settings.h"
 #include "server/kraft/channel/registration_fields.h"
 #include "server/kraft/quorum/unsupported_metadata.h"
 #include "server/metadata/link_resources.h"

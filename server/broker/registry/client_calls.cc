@@ -4,7 +4,7 @@
 
 #include "server/broker/registry/registries.h"
 #include "server/broker/services/broker_services.h"
-#include "server/config/schema_keys.h"
+#include "server/config/keys/schema_keys.h"
 #include "server/metadata/internal_topics.h"
 #include "server/metadata/links/link_json.h"
 #include "server/request/large_request.h"

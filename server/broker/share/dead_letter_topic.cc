@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
-#include "server/config/topic_values.h"
+#include "server/config/files/config_text.h"
+#include "server/config/topics/topic_values.h"
 #include "server/kraft/channel/controller_channel.h"
 #include "server/tenancy/tenant/encryption_check.h"
 #include "server/tenancy/tenant/metadata_allowance.h"

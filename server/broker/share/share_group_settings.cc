@@ -1,6 +1,6 @@
 #include "server/broker/share/share_group_settings.h"
 
-#include "server/config/iso_duration.h"
+#include "server/config/files/iso_duration.h"
 #include "server/metadata/metadata_version.h"
 #include "server/replica/partitions/special_timestamp.h"
 

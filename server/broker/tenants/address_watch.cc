@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/kraft/channel/node_services.h"
 #include "server/runtime/pool.h"
 

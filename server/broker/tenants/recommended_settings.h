@@ -2,7 +2,7 @@
 
 #include <string_view>
 
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 
 namespace muir::server {
 

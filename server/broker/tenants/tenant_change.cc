@@ -8,8 +8,8 @@
 
 #include "server/broker/tenants/recommended_settings.h"
 #include "server/broker/tenants/tenant_deletion.h"
-#include "server/config/config_text.h"
-#include "server/config/topic_config.h"
+#include "server/config/files/config_text.h"
+#include "server/config/topics/topic_config.h"
 #include "server/metadata/deletions.h"
 #include "server/metadata/links/deletion_calls.h"
 #include "server/metadata/links/link_record.h"

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "auth/sasl/scram_credential.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/metadata/record_codec.h"
 #include "server/metadata/scram_image.h"
 #include "wire/record/batch_builder.h"

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "server/broker/tenants/usage_period.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 
 namespace muir::server {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "server/broker/tenants/usage_reading.h"
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 
 namespace muir::server {
 

@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
-#include "server/config/topic_config.h"
+#include "server/config/files/config_text.h"
+#include "server/config/topics/topic_config.h"
 #include "server/transport/client_tls.h"
 #include "server/transport/tokens/token_login.h"
 #include "wire/base/java_integer.h"

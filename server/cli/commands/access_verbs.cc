@@ -8,7 +8,7 @@
 #include "server/cli/commands/terminal.h"
 #include "server/client/admin/acls.h"
 #include "server/client/admin/users.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 
 namespace muir::server {
 namespace {

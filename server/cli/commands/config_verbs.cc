@@ -6,7 +6,7 @@
 
 #include "server/client/admin/configs.h"
 #include "server/client/admin/quotas.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "wire/base/java_integer.h"
 
 namespace muir::server {

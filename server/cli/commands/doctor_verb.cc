@@ -6,7 +6,7 @@
 #include "server/cli/commands/verbs.h"
 #include "server/client/doctor/bundle.h"
 #include "server/client/doctor/examination.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 
 namespace muir::server {
 namespace {

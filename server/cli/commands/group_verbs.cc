@@ -7,7 +7,7 @@
 
 #include "server/cli/target/time_option.h"
 #include "server/client/admin/groups.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "wire/base/java_integer.h"
 
 namespace muir::server {

@@ -11,7 +11,7 @@
 #include "server/cli/commands/terminal.h"
 #include "server/cli/commands/verbs.h"
 #include "server/cli/target/cluster_target.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/process/migration/migration_check.h"
 #include "wire/base/read_file.h"
 

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "server/config/container/container_settings.h"
-#include "server/config/properties_writer.h"
-#include "server/config/tiered_url.h"
+#include "server/config/files/properties_writer.h"
+#include "server/config/keys/tiered_url.h"
 
 namespace muir::server {
 namespace {

@@ -8,9 +8,9 @@
 #include "server/cli/target/client_properties.h"
 #include "server/cli/target/profiles.h"
 #include "server/client/admin/json_values.h"
-#include "server/config/file_letters.h"
-#include "server/config/properties.h"
-#include "server/config/settings_file.h"
+#include "server/config/files/file_letters.h"
+#include "server/config/files/properties.h"
+#include "server/config/files/settings_file.h"
 #include "wire/base/read_file.h"
 
 namespace muir::server {

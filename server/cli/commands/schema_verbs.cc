@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 
 #include "server/client/schemas/subjects.h"
-#include "server/config/config_text.h"
-#include "server/config/settings_file.h"
+#include "server/config/files/config_text.h"
+#include "server/config/files/settings_file.h"
 #include "wire/base/java_integer.h"
 #include "wire/base/read_file.h"
 #include "wire/codec/json_members.h"

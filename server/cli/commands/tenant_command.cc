@@ -13,7 +13,7 @@
 #include "server/client/admin/tenant_client.h"
 #include "server/client/admin/tenants.h"
 #include "server/client/admin/time_argument.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/config/tenant_resource.h"
 #include "server/kraft/quorum/scram_argument.h"
 #include "server/tenancy/tenant/tenant_settings.h"

@@ -7,7 +7,7 @@
 #include "server/cli/commands/upkeep_verbs.h"
 #include "server/cli/commands/verbs.h"
 #include "server/client/admin/settled_cluster.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 
 namespace muir::server {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "wire/codec/utf8.h"
 
 namespace muir::server {

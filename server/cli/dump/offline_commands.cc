@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "server/cli/dump/remains_command.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/kraft/quorum/feature_levels.h"
 #include "server/process/configuration_file.h"
 #include "storage/log/files/meta_properties.h"

@@ -8,7 +8,7 @@
 
 #include "server/cli/dump/remote_metadata_text.h"
 #include "server/client/schemas/internal_records.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "wire/codec/typed_record.h"
 #include "wire/codec/utf8.h"
 #include "wire/schema/registry.h"

@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "server/config/client_keys.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
+#include "server/config/keys/client_keys.h"
 #include "server/metadata/links/link_json.h"
 
 namespace muir::server::link_reports {

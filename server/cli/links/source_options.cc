@@ -5,7 +5,7 @@
 #include "server/cli/command_line/printable_text.h"
 #include "server/cli/commands/verbs.h"
 #include "server/cli/target/client_properties.h"
-#include "server/config/client_keys.h"
+#include "server/config/keys/client_keys.h"
 #include "wire/base/read_file.h"
 
 namespace muir::server {

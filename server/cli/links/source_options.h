@@ -5,7 +5,7 @@
 
 #include "server/cli/command_line/command_line.h"
 #include "server/client/connection/operation_result.h"
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 
 namespace muir::server {
 

@@ -11,7 +11,7 @@
 #include "server/cli/command_line/printable_text.h"
 #include "server/cli/records/json_record.h"
 #include "server/client/admin/time_argument.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "wire/base/clock.h"
 #include "wire/base/owned_fd.h"
 

@@ -4,7 +4,7 @@
 #include <limits>
 
 #include "server/cli/command_line/printable_text.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 
 namespace muir::server {
 

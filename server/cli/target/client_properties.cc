@@ -6,12 +6,12 @@
 #include <fmt/format.h>
 
 #include "server/client/connection/quoted_value.h"
-#include "server/config/client_keys.h"
-#include "server/config/config_text.h"
-#include "server/config/file_letters.h"
-#include "server/config/properties.h"
-#include "server/config/repeated_keys.h"
-#include "server/config/settings_file.h"
+#include "server/config/files/config_text.h"
+#include "server/config/files/file_letters.h"
+#include "server/config/files/properties.h"
+#include "server/config/files/repeated_keys.h"
+#include "server/config/files/settings_file.h"
+#include "server/config/keys/client_keys.h"
 #include "wire/base/java_integer.h"
 #include "wire/base/read_file.h"
 #include "wire/base/text.h"

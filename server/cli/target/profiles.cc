@@ -8,8 +8,8 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "server/config/config_text.h"
-#include "server/config/properties_writer.h"
+#include "server/config/files/config_text.h"
+#include "server/config/files/properties_writer.h"
 #include "wire/base/owned_fd.h"
 #include "wire/base/read_file.h"
 #include "wire/base/text.h"

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "server/client/connection/client_error.h"
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 
 namespace muir::server {
 

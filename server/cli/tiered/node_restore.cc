@@ -9,7 +9,7 @@
 #include "server/cli/commands/report.h"
 #include "server/cli/commands/terminal.h"
 #include "server/cli/tiered/restored_logs.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/kraft/quorum/bootstrap_checkpoint.h"
 #include "server/kraft/quorum/credential_files.h"
 #include "server/metadata/metadata_changes.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/metadata/config_resource.h"
 #include "server/metadata/link_resources.h"
 #include "server/metadata/record_codec.h"

@@ -4,7 +4,7 @@
 
 #include "server/cli/tiered/cluster_backup.h"
 #include "server/cli/tiered/restored_logs.h"
-#include "server/config/tiered_url.h"
+#include "server/config/keys/tiered_url.h"
 #include "server/metadata/system_topics.h"
 #include "storage/objects/segment_manifest.h"
 #include "wire/schema/describe_configs_request.h"

@@ -9,7 +9,7 @@
 #include "server/client/admin/partial_sum.h"
 #include "server/client/admin/partition_lists.h"
 #include "server/client/connection/cluster_layout.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "wire/schema/delete_groups_request.h"
 #include "wire/schema/delete_groups_response.h"
 #include "wire/schema/list_groups_request.h"

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "server/client/connection/broker_client.h"
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 #include "server/config/tenant_resource.h"
 
 namespace muir::server {

@@ -7,7 +7,7 @@
 
 #include "server/client/admin/json_values.h"
 #include "server/client/admin/time_argument.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/config/tenant_resource.h"
 #include "wire/schema/describe_configs_request.h"
 #include "wire/schema/describe_configs_response.h"

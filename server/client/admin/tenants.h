@@ -5,7 +5,7 @@
 #include "server/client/admin/tenant_client.h"
 #include "server/client/connection/cluster_connection.h"
 #include "server/client/connection/cluster_layout.h"
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 
 namespace muir::server::operations {
 

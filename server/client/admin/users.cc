@@ -6,7 +6,7 @@
 
 #include "auth/sasl/scram_credential.h"
 #include "server/client/admin/json_values.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "wire/schema/alter_user_scram_credentials_request.h"
 #include "wire/schema/alter_user_scram_credentials_response.h"
 #include "wire/schema/describe_user_scram_credentials_request.h"

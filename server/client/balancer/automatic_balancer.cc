@@ -8,9 +8,9 @@
 #include "server/client/balancer/executor.h"
 #include "server/client/connection/dialer.h"
 #include "server/config/broker_config.h"
-#include "server/config/config_text.h"
-#include "server/config/key_table.h"
-#include "server/config/key_values.h"
+#include "server/config/files/config_text.h"
+#include "server/config/keys/key_table.h"
+#include "server/config/keys/key_values.h"
 #include "server/runtime/log.h"
 #include "wire/base/stoppable_sleep.h"
 

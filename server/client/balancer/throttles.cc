@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "server/client/admin/configs.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "wire/schema/describe_configs_request.h"
 #include "wire/schema/describe_configs_response.h"
 #include "wire/schema/incremental_alter_configs_request.h"

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "server/client/connection/detour.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 
 namespace muir::server {
 namespace {

@@ -2,10 +2,10 @@
 
 #include <utility>
 
-#include "server/config/client_keys.h"
-#include "server/config/config_text.h"
-#include "server/config/login_config_file.h"
-#include "server/config/settings_file.h"
+#include "server/config/files/config_text.h"
+#include "server/config/files/login_config_file.h"
+#include "server/config/files/settings_file.h"
+#include "server/config/keys/client_keys.h"
 #include "server/transport/client_tls.h"
 #include "server/transport/tokens/token_login.h"
 

@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 
 #include "server/client/connection/quoted_value.h"
-#include "server/config/config_text.h"
-#include "server/config/repeated_keys.h"
-#include "server/config/settings_file.h"
+#include "server/config/files/config_text.h"
+#include "server/config/files/repeated_keys.h"
+#include "server/config/files/settings_file.h"
 #include "wire/base/read_file.h"
 
 namespace muir::server::doctor {

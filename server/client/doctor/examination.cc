@@ -20,7 +20,7 @@
 #include "server/client/doctor/rules.h"
 #include "server/client/links/link_client.h"
 #include "server/client/tiering/tiered_usage.h"
-#include "server/config/broker_clock.h"
+#include "server/config/machine/broker_clock.h"
 #include "server/config/tenant_resource.h"
 #include "wire/schema/describe_cluster_request.h"
 #include "wire/schema/describe_cluster_response.h"

@@ -6,7 +6,7 @@
 #include <boost/url/url.hpp>
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/runtime/http/http_text.h"
 #include "wire/base/java_integer.h"
 #include "wire/base/read_file.h"

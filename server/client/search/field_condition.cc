@@ -9,7 +9,7 @@
 #include <boost/json/parse.hpp>
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "wire/base/java_integer.h"
 #include "wire/base/text.h"
 

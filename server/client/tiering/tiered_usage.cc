@@ -10,7 +10,7 @@
 #include "server/client/admin/json_values.h"
 #include "server/client/admin/topics.h"
 #include "server/client/tiering/remote_metadata_reader.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "storage/tiering/remote_segments.h"
 #include "wire/base/java_integer.h"
 

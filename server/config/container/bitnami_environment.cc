@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "server/config/config_text.h"
 #include "server/config/container/bitnami_sasl.h"
 #include "server/config/container/bitnami_tls.h"
+#include "server/config/files/config_text.h"
 
 namespace muir::server {
 namespace {

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "server/config/container/container_files_testing.h"
-#include "server/config/properties.h"
+#include "server/config/files/properties.h"
 
 namespace muir::server {
 namespace {

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "server/config/container/environment_settings.h"
-#include "server/config/endpoint.h"
+#include "server/config/keys/endpoint.h"
 
 namespace muir::server {
 

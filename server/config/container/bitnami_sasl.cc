@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
 #include "server/config/container/bitnami_listeners.h"
+#include "server/config/files/config_text.h"
 
 namespace muir::server {
 namespace {

@@ -6,14 +6,14 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "server/config/config_text.h"
 #include "server/config/container/bitnami_environment.h"
 #include "server/config/container/former_security.h"
 #include "server/config/container/image_family.h"
 #include "server/config/container/image_places.h"
 #include "server/config/container/kafka_environment.h"
-#include "server/config/properties.h"
-#include "server/config/properties_writer.h"
+#include "server/config/files/config_text.h"
+#include "server/config/files/properties.h"
+#include "server/config/files/properties_writer.h"
 
 namespace muir::server {
 namespace {

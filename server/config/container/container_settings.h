@@ -6,7 +6,7 @@
 
 #include "server/config/container/container_files.h"
 #include "server/config/container/variable_lines.h"
-#include "server/config/settings_file.h"
+#include "server/config/files/settings_file.h"
 
 namespace muir::server {
 

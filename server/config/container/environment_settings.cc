@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "server/config/broker_config.h"
-#include "server/config/config_text.h"
-#include "server/config/key_table.h"
+#include "server/config/files/config_text.h"
+#include "server/config/keys/key_table.h"
 
 namespace muir::server {
 namespace {

@@ -4,11 +4,11 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
 #include "server/config/container/bitnami_environment.h"
 #include "server/config/container/image_family.h"
-#include "server/config/properties.h"
-#include "server/config/settings_file.h"
+#include "server/config/files/config_text.h"
+#include "server/config/files/properties.h"
+#include "server/config/files/settings_file.h"
 
 namespace muir::server {
 namespace {

@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
 #include "server/config/container/image_places.h"
+#include "server/config/files/config_text.h"
 
 namespace muir::server {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 
 namespace muir::server {
 namespace {

@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "server/config/properties.h"
-#include "server/config/properties_writer.h"
+#include "server/config/files/properties.h"
+#include "server/config/files/properties_writer.h"
 
 namespace muir::server {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-#include "server/config/properties.h"
+#include "server/config/files/properties.h"
 
 namespace muir::server {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "storage/stores/cloud/azure_credentials.h"
 #include "wire/codec/base64.h"
 

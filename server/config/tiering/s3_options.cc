@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
-#include "server/config/properties.h"
+#include "server/config/files/config_text.h"
+#include "server/config/files/properties.h"
 #include "server/config/tiering/google_options.h"
 #include "storage/stores/cloud/aws_credentials.h"
 #include "storage/stores/cloud/aws_profiles.h"

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "server/config/memory_share.h"
+#include "server/config/machine/memory_share.h"
 #include "storage/stores/object_name.h"
 #include "wire/base/read_file.h"
 

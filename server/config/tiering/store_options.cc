@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
-#include "server/config/tiered_keys.h"
-#include "server/config/tiered_url.h"
+#include "server/config/files/config_text.h"
+#include "server/config/keys/tiered_keys.h"
+#include "server/config/keys/tiered_url.h"
 #include "wire/base/closest_name.h"
 
 namespace muir::server {

@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "server/config/broker_config.h"
-#include "server/config/key_values.h"
+#include "server/config/keys/key_values.h"
 
 namespace muir::server {
 

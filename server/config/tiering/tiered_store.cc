@@ -6,14 +6,14 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "server/config/key_table.h"
-#include "server/config/tiered_keys.h"
-#include "server/config/tiered_retention.h"
+#include "server/config/keys/key_table.h"
+#include "server/config/keys/tiered_keys.h"
+#include "server/config/keys/tiered_retention.h"
 #include "server/config/tiering/azure_options.h"
 #include "server/config/tiering/google_options.h"
 #include "server/config/tiering/s3_options.h"
 #include "server/config/tiering/segment_options.h"
-#include "server/config/topic_values.h"
+#include "server/config/topics/topic_values.h"
 #include "storage/stores/file_store.h"
 #include "storage/stores/rate_limited_store.h"
 #include "wire/base/uuid.h"

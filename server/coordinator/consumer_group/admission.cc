@@ -4,7 +4,7 @@
 
 #include <fmt/core.h>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/coordinator/consumer_group/topic_regex.h"
 
 namespace muir::server::consumer {

@@ -3,8 +3,8 @@
 #include <cstdlib>
 #include <utility>
 
-#include "server/config/config_text.h"
-#include "server/config/group_config.h"
+#include "server/config/files/config_text.h"
+#include "server/config/topics/group_config.h"
 #include "wire/base/check.h"
 
 namespace muir::server {

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/coordinator/group/topics_hash.h"
 #include "server/coordinator/streams_group/description.h"
 #include "server/coordinator/streams_group/reconciliation.h"

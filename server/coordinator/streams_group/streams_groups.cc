@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/coordinator/machine/with_prefix.h"
 
 namespace muir::server::streams {

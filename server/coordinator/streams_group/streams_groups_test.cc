@@ -1,7 +1,7 @@
 // Transcripts of the streams rebalance protocol.  The comment of a test is the rule of KIP-1071 or of the KIP it names.
 #include <gtest/gtest.h>
 
-#include "server/config/streams_plugins.h"
+#include "server/config/keys/streams_plugins.h"
 #include "server/coordinator/streams_group/streams_testing.h"
 
 namespace muir::server::streams {

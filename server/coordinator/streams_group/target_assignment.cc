@@ -2,7 +2,7 @@
 
 #include <charconv>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 
 namespace muir::server::streams {
 namespace {

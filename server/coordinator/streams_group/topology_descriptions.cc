@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
-#include "server/config/streams_plugins.h"
+#include "server/config/files/config_text.h"
+#include "server/config/keys/streams_plugins.h"
 
 namespace muir::server::streams {
 namespace {

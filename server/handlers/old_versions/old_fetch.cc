@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/config/topic_values.h"
+#include "server/config/topics/topic_values.h"
 #include "server/errors/to_wire.h"
 #include "server/handlers/old_versions/old_exchange.h"
 #include "server/metadata/metadata_image.h"

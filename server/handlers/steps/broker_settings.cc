@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
 #include "server/config/dynamic_config.h"
-#include "server/config/key_table.h"
+#include "server/config/files/config_text.h"
+#include "server/config/keys/key_table.h"
 #include "server/config/reconfiguration.h"
 #include "server/handlers/steps/effective_config.h"
 #include "server/metadata/metadata_image.h"

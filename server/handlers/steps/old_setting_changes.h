@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/config/old_settings.h"
+#include "server/config/keys/old_settings.h"
 #include "server/metadata/configurations_image.h"
 #include "server/request/request_context.h"
 

@@ -8,7 +8,7 @@
 #include "server/broker/tenants/recommended_settings.h"
 #include "server/broker/tenants/tenant_store.h"
 #include "server/broker/tenants/usage_history.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/handlers/steps/tenant_access.h"
 #include "server/handlers/steps/tenant_delegation.h"
 #include "server/kraft/channel/node_services.h"

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/kraft/channel/node_services.h"
 #include "server/kraft/quorum/voter_changes.h"
 #include "server/request/request_context.h"

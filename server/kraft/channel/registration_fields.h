@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "server/config/endpoint.h"
+#include "server/config/keys/endpoint.h"
 #include "server/errors/quorum_errc.h"
 #include "server/errors/replica_errc.h"
 #include "wire/base/result.h"

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/kraft/controller/cluster_topic_rules.h"
 #include "wire/base/java_integer.h"
 

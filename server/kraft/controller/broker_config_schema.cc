@@ -3,11 +3,11 @@
 #include <charconv>
 #include <utility>
 
-#include "server/config/describe.h"
-#include "server/config/group_config.h"
-#include "server/config/key_table.h"
-#include "server/config/topic_config.h"
-#include "server/config/topic_values.h"
+#include "server/config/keys/key_table.h"
+#include "server/config/topics/describe.h"
+#include "server/config/topics/group_config.h"
+#include "server/config/topics/topic_config.h"
+#include "server/config/topics/topic_values.h"
 #include "server/metadata/topic_rules.h"
 
 namespace muir::server {

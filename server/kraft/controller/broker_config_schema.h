@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "server/config/broker_config.h"
-#include "server/config/topic_describer.h"
+#include "server/config/topics/topic_describer.h"
 #include "server/kraft/controller/config_schema.h"
 
 namespace muir::server {

@@ -5,10 +5,10 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include "server/config/config_text.h"
-#include "server/config/describe.h"
-#include "server/config/key_table.h"
-#include "server/config/topic_values.h"
+#include "server/config/files/config_text.h"
+#include "server/config/keys/key_table.h"
+#include "server/config/topics/describe.h"
+#include "server/config/topics/topic_values.h"
 #include "server/metadata/retention.h"
 
 // The sentences in this file were observed: they are what Apache Kafka answered to the same requests.

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "server/config/config_text.h"
-#include "server/config/topic_values.h"
+#include "server/config/files/config_text.h"
+#include "server/config/topics/topic_values.h"
 #include "wire/base/text.h"
 
 namespace muir::server {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "server/config/broker_config.h"
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 #include "storage/disk/disk.h"
 #include "wire/base/clock.h"
 

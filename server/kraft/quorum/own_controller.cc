@@ -8,7 +8,7 @@
 #include <arpa/inet.h>
 #include <ifaddrs.h>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/runtime/host_lookup.h"
 
 namespace muir::server {

@@ -9,7 +9,7 @@
 
 #include <boost/describe.hpp>
 
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 #include "server/metadata/link_resources.h"
 #include "server/metadata/links/link_error.h"
 #include "wire/base/uuid.h"

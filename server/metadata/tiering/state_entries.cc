@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 #include <openssl/sha.h>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "wire/base/java_integer.h"
 #include "wire/base/read_file.h"
 #include "wire/record/crc32c.h"

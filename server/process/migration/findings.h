@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 
 namespace muir::server::migration {
 

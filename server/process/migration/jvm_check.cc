@@ -12,8 +12,8 @@
 #include <re2/re2.h>
 #include <unistd.h>
 
-#include "server/config/config_text.h"
-#include "server/config/login_config_file.h"
+#include "server/config/files/config_text.h"
+#include "server/config/files/login_config_file.h"
 #include "storage/log/files/log_directory.h"
 
 namespace muir::server::migration {

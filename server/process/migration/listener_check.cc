@@ -8,10 +8,10 @@
 #include <netinet/in.h>
 
 #include "server/broker/tenants/tenant_change.h"
-#include "server/config/config_text.h"
 #include "server/config/encryption_settings.h"
-#include "server/config/sasl_kerberos.h"
-#include "server/config/sasl_listener.h"
+#include "server/config/files/config_text.h"
+#include "server/config/listeners/sasl_kerberos.h"
+#include "server/config/listeners/sasl_listener.h"
 #include "server/net/listener_tls.h"
 #include "server/process/admin_listener.h"
 #include "server/process/connection_limits.h"

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "server/config/sasl_strimzi.h"
+#include "server/config/listeners/sasl_strimzi.h"
 
 namespace muir::server::migration {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "server/config/listener_keys.h"
+#include "server/config/listeners/listener_keys.h"
 #include "server/process/migration/findings.h"
 
 // Advice for the operator.  Nothing here decides whether a node starts.

@@ -8,15 +8,15 @@
 #include <re2/re2.h>
 
 #include "server/config/authorizer_config.h"
-#include "server/config/config_providers.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_providers.h"
+#include "server/config/files/config_text.h"
+#include "server/config/files/properties.h"
 #include "server/config/ineffective_keys.h"
-#include "server/config/key_table.h"
+#include "server/config/keys/key_table.h"
 #include "server/config/listener_config.h"
-#include "server/config/listener_keys.h"
-#include "server/config/properties.h"
+#include "server/config/listeners/listener_keys.h"
+#include "server/config/listeners/sasl_listener.h"
 #include "server/config/protection.h"
-#include "server/config/sasl_listener.h"
 #include "server/process/migration/remedies.h"
 
 namespace muir::server::migration {

@@ -6,8 +6,8 @@
 
 #include "server/client/admin/cluster.h"
 #include "server/client/admin/metadata_quorum.h"
-#include "server/config/config_text.h"
-#include "server/config/topic_values.h"
+#include "server/config/files/config_text.h"
+#include "server/config/topics/topic_values.h"
 
 namespace muir::server::migration {
 namespace {

@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "server/config/config_text.h"
-#include "server/config/key_table.h"
-#include "server/config/old_settings.h"
+#include "server/config/files/config_text.h"
+#include "server/config/keys/key_table.h"
+#include "server/config/keys/old_settings.h"
 #include "server/config/reconfiguration.h"
 #include "server/kraft/quorum/bootstrap_checkpoint.h"
 #include "server/kraft/quorum/stored_metadata.h"

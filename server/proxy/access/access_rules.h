@@ -1,6 +1,6 @@
 #pragma once
 
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 #include "server/metadata/metadata_image.h"
 #include "server/tenancy/tenant/tenant_settings.h"
 

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "auth/acl/network.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/proxy/access/rule_words.h"
 
 namespace muir::server {

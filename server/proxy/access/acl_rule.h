@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "auth/acl/acl.h"
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 
 namespace muir::server {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "server/config/sasl_listener.h"
+#include "server/config/listeners/sasl_listener.h"
 #include "server/tenancy/tenant/tenant_security.h"
 
 namespace muir::server {

@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 
 namespace muir::server {
 

@@ -4,8 +4,8 @@
 #include <charconv>
 #include <string>
 
-#include "server/config/key_table.h"
-#include "server/config/topic_values.h"
+#include "server/config/keys/key_table.h"
+#include "server/config/topics/topic_values.h"
 #include "server/metadata/config_resource.h"
 #include "server/tenancy/tenant/topic_rules.h"
 #include "wire/codec/errc.h"

@@ -6,7 +6,7 @@
 #include <span>
 #include <string_view>
 
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 #include "server/proxy/access/access_services.h"
 #include "server/proxy/access/cluster_memory.h"
 

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/tenancy/tenant/tenant_settings.h"
 #include "wire/base/java_integer.h"
 #include "wire/base/uuid.h"

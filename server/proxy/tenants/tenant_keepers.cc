@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "server/client/connection/dialer.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/proxy/tenants/owner_rounds.h"
 #include "server/runtime/log.h"
 #include "wire/base/backoff.h"

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "server/client/connection/cluster_layout.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/metadata/config_resource.h"
 #include "server/proxy/access/retired_transactions.h"
 #include "server/tenancy/tenant/tenant_settings.h"

@@ -7,7 +7,7 @@
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/runtime/http/url_fetch.h"
 #include "server/runtime/log.h"
 #include "server/runtime/troubles.h"

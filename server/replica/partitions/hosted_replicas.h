@@ -12,7 +12,7 @@
 
 #include <boost/intrusive/list.hpp>
 
-#include "server/config/shard_placement.h"
+#include "server/config/machine/shard_placement.h"
 #include "server/errors/replica_errc.h"
 #include "server/replica/partitions/partition.h"
 #include "server/replica/partitions/topic_id_partition.h"

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "server/config/broker_config.h"
-#include "server/config/topic_config.h"
+#include "server/config/topics/topic_config.h"
 #include "server/metadata/topic_name.h"
 #include "storage/log/files/log_config.h"
 

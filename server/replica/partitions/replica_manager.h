@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "server/config/broker_config.h"
-#include "server/config/topic_config.h"
+#include "server/config/topics/topic_config.h"
 #include "server/metadata/metadata_changes.h"
 #include "server/metadata/metadata_image.h"
 #include "server/metadata/metadata_subscriber.h"

@@ -7,7 +7,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "server/config/processors.h"
+#include "server/config/machine/processors.h"
 #include "server/runtime/yield_to_loop.h"
 #include "storage/disk/descriptor_reserve.h"
 #include "storage/disk/open_files.h"

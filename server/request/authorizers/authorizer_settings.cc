@@ -8,9 +8,9 @@
 
 #include "auth/tls/stores/trusted_pem.h"
 #include "server/config/authorizer_config.h"
-#include "server/config/config_text.h"
-#include "server/config/sasl_strimzi.h"
-#include "server/config/strimzi_options.h"
+#include "server/config/files/config_text.h"
+#include "server/config/listeners/sasl_strimzi.h"
+#include "server/config/listeners/strimzi_options.h"
 
 namespace muir::server {
 namespace {

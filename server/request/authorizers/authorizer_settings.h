@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 #include "wire/http/http_call.h"
 
 namespace muir::server {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "wire/codec/json_members.h"
 
 namespace muir::server {

@@ -4,7 +4,7 @@
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/request/request_context.h"
 #include "wire/codec/json_members.h"
 #include "wire/schema/registry.h"

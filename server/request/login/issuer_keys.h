@@ -2,7 +2,7 @@
 
 #include <string_view>
 
-#include "server/config/sasl_listener.h"
+#include "server/config/listeners/sasl_listener.h"
 #include "wire/base/task.h"
 
 namespace muir::server {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/config/sasl_plain_verifier.h"
+#include "server/config/listeners/sasl_plain_verifier.h"
 #include "server/request/login/sasl_session.h"
 #include "server/runtime/shard.h"
 

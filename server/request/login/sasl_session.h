@@ -10,7 +10,7 @@
 #include "auth/acl/principal.h"
 #include "auth/sasl/exchange.h"
 #include "auth/sasl/scram_exchange.h"
-#include "server/config/sasl_listener.h"
+#include "server/config/listeners/sasl_listener.h"
 #include "wire/base/clock.h"
 #include "wire/schema/api_key.h"
 

@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "server/config/console_client_id.h"
-#include "server/config/key_table.h"
-#include "server/config/key_values.h"
+#include "server/config/keys/key_table.h"
+#include "server/config/keys/key_values.h"
 #include "server/runtime/log.h"
 #include "server/tenancy/audit/tenant_audit_files.h"
 #include "server/tenancy/tenant/tenant.h"

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "auth/acl/authorizer.h"
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 #include "server/runtime/logger_level.h"
 #include "server/tenancy/audit/audit_event.h"
 #include "server/tenancy/audit/audit_purpose.h"

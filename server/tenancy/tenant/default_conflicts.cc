@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "server/config/config_text.h"
-#include "server/config/key_table.h"
+#include "server/config/files/config_text.h"
+#include "server/config/keys/key_table.h"
 #include "wire/base/java_integer.h"
 
 namespace muir::server {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/config/memory_share.h"
+#include "server/config/machine/memory_share.h"
 #include "server/tenancy/tenant/tenant.h"
 
 namespace muir::server {

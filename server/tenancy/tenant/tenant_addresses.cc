@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/runtime/troubles.h"
 #include "server/tenancy/tenant/tenant_security.h"
 

@@ -13,8 +13,8 @@
 #include "auth/tls/base/subject_names.h"
 #include "auth/tls/stores/pem.h"
 #include "auth/tls/tls_context.h"
-#include "server/config/config_text.h"
-#include "server/config/ip_network.h"
+#include "server/config/files/config_text.h"
+#include "server/config/listeners/ip_network.h"
 
 namespace muir::server {
 namespace {

@@ -12,7 +12,7 @@
 #include "auth/sasl/digest.h"
 #include "auth/tls/stores/trusted_pem.h"
 #include "auth/tls/tls_credentials.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/tenancy/tenant/tenant_certificates.h"
 
 namespace muir::server {

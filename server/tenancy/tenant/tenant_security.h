@@ -6,9 +6,9 @@
 #include <string_view>
 #include <vector>
 
-#include "server/config/config_error.h"
-#include "server/config/ip_network.h"
-#include "server/config/sasl_listener.h"
+#include "server/config/files/config_error.h"
+#include "server/config/listeners/ip_network.h"
+#include "server/config/listeners/sasl_listener.h"
 
 namespace muir::auth {
 class TlsCredentials;

@@ -8,8 +8,8 @@
 #include <fmt/format.h>
 
 #include "server/config/broker_config.h"
-#include "server/config/config_text.h"
-#include "server/config/key_table.h"
+#include "server/config/files/config_text.h"
+#include "server/config/keys/key_table.h"
 #include "server/config/topic_policy.h"
 #include "server/tenancy/tenant/tenant_security.h"
 #include "server/tenancy/tenant/topic_rules.h"

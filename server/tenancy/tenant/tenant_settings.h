@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "auth/acl/principal.h"
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 
 namespace muir::server {
 

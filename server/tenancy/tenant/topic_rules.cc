@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
-#include "server/config/topic_values.h"
+#include "server/config/files/config_text.h"
+#include "server/config/topics/topic_values.h"
 
 namespace muir::server {
 namespace {

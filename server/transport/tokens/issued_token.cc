@@ -9,7 +9,7 @@
 #include <boost/json/value.hpp>
 #include <fmt/format.h>
 
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "wire/codec/base64.h"
 #include "wire/codec/json_members.h"
 

@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 
 #include "auth/tls/stores/trusted_pem.h"
-#include "server/config/client_keys.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
+#include "server/config/keys/client_keys.h"
 #include "server/runtime/http/http_text.h"
 #include "server/transport/tokens/login_handlers.h"
 

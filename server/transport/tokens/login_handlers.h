@@ -2,8 +2,8 @@
 
 #include <string_view>
 
-#include "server/config/config_error.h"
-#include "server/config/key_values.h"
+#include "server/config/files/config_error.h"
+#include "server/config/keys/key_values.h"
 #include "server/transport/tokens/token_settings.h"
 
 // The classes that sasl.login.callback.handler.class may name.  Each function reads the keys and the options of the

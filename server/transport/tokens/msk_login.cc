@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "server/config/client_keys.h"
+#include "server/config/keys/client_keys.h"
 #include "storage/stores/cloud/aws_credentials.h"
 #include "storage/stores/cloud/signatures.h"
 #include "wire/codec/base64.h"

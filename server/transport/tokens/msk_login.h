@@ -2,7 +2,7 @@
 
 #include <stop_token>
 
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 #include "server/transport/tokens/issued_token.h"
 
 // IAM of Amazon MSK.  The token of OAUTHBEARER is a URL that is presigned with the credentials of AWS.

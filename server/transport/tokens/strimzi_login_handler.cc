@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "auth/tls/stores/trusted_pem.h"
-#include "server/config/strimzi_options.h"
+#include "server/config/listeners/strimzi_options.h"
 #include "server/runtime/http/http_text.h"
 #include "server/transport/tokens/login_handlers.h"
 

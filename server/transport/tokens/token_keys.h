@@ -2,7 +2,7 @@
 
 #include <span>
 
-#include "server/config/config_key.h"
+#include "server/config/keys/config_key.h"
 
 namespace muir::server {
 

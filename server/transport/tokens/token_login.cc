@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
-#include "server/config/client_keys.h"
-#include "server/config/key_values.h"
+#include "server/config/keys/client_keys.h"
+#include "server/config/keys/key_values.h"
 #include "server/transport/tokens/login_handlers.h"
 #include "server/transport/tokens/msk_login.h"
 #include "server/transport/tokens/token_keys.h"

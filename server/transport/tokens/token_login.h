@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "server/config/client_login.h"
+#include "server/config/listeners/client_login.h"
 
 namespace muir::server {
 

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 
 namespace muir::server {
 

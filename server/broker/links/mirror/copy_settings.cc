@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
-#include "server/config/client_keys.h"
-#include "server/config/config_text.h"
-#include "server/config/config_value.h"
-#include "server/config/key_table.h"
-#include "server/config/schema_keys.h"
-#include "server/config/topic_config.h"
-#include "server/config/topic_values.h"
+#include "server/config/files/config_text.h"
+#include "server/config/keys/client_keys.h"
+#include "server/config/keys/config_value.h"
+#include "server/config/keys/key_table.h"
+#include "server/config/keys/schema_keys.h"
+#include "server/config/topics/topic_config.h"
+#include "server/config/topics/topic_values.h"
 #include "server/tenancy/tenant/topic_rules.h"
 #include "wire/base/java_integer.h"
 

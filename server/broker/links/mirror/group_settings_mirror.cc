@@ -4,8 +4,8 @@
 
 #include "server/broker/links/mirror/item_mirror.h"
 #include "server/broker/links/mirror/source_settings.h"
-#include "server/config/group_config.h"
-#include "server/config/key_table.h"
+#include "server/config/keys/key_table.h"
+#include "server/config/topics/group_config.h"
 #include "server/tenancy/tenant/metadata_allowance.h"
 #include "server/tenancy/tenant/setting_changes.h"
 #include "server/tenancy/tenant/translation_state.h"

@@ -3,8 +3,8 @@
 
 #include "server/broker/links/mirror/copy_settings.h"
 #include "server/broker/links/mirror/moving_tenant.h"
-#include "server/config/key_table.h"
-#include "server/config/topic_config.h"
+#include "server/config/keys/key_table.h"
+#include "server/config/topics/topic_config.h"
 #include "wire/codec/reader.h"
 
 namespace muir::server {

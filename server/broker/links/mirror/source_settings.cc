@@ -1,6 +1,6 @@
 #include "server/broker/links/mirror/source_settings.h"
 
-#include "server/config/describe.h"
+#include "server/config/topics/describe.h"
 #include "wire/schema/describe_configs_request.h"
 #include "wire/schema/describe_configs_response.h"
 

@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "server/config/client_keys.h"
-#include "server/config/key_table.h"
+#include "server/config/keys/client_keys.h"
+#include "server/config/keys/key_table.h"
 #include "server/metadata/topic_rules.h"
 #include "server/tenancy/tenant/setting_changes.h"
 #include "wire/base/java_integer.h"

@@ -5,10 +5,10 @@
 #include <fmt/format.h>
 
 #include "server/broker/links/source/link_settings.h"
-#include "server/config/client_keys.h"
-#include "server/config/client_login.h"
-#include "server/config/config_text.h"
-#include "server/config/strimzi_options.h"
+#include "server/config/files/config_text.h"
+#include "server/config/keys/client_keys.h"
+#include "server/config/listeners/client_login.h"
+#include "server/config/listeners/strimzi_options.h"
 #include "server/transport/tokens/login_handlers.h"
 #include "server/transport/tokens/msk_login.h"
 

@@ -6,11 +6,11 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
-#include "server/config/client_keys.h"
-#include "server/config/config_text.h"
-#include "server/config/endpoint.h"
-#include "server/config/key_values.h"
-#include "server/config/settings_file.h"
+#include "server/config/files/config_text.h"
+#include "server/config/files/settings_file.h"
+#include "server/config/keys/client_keys.h"
+#include "server/config/keys/endpoint.h"
+#include "server/config/keys/key_values.h"
 #include "server/metadata/links/link_record.h"
 #include "server/tenancy/tenant/tenant_settings.h"
 #include "server/transport/tokens/token_keys.h"

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/config/config_error.h"
+#include "server/config/files/config_error.h"
 #include "server/metadata/links/link_error.h"
 #include "server/transport/node_address.h"
 

@@ -7,7 +7,7 @@
 
 #include "auth/claims/claim_values.h"
 #include "auth/tls/stores/trusted_pem.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "server/runtime/http/http_text.h"
 #include "server/runtime/http/url_fetch.h"
 #include "wire/base/read_file.h"

@@ -11,7 +11,7 @@
 
 #include "auth/sasl/json_web_keys.h"
 #include "auth/sasl/password_verifier.h"
-#include "server/config/sasl_strimzi.h"
+#include "server/config/listeners/sasl_strimzi.h"
 
 namespace muir::server {
 

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "server/config/sasl_listener.h"
+#include "server/config/listeners/sasl_listener.h"
 #include "server/request/login/strimzi/token_validator.h"
 #include "server/runtime/stop_signals.h"
 

@@ -8,7 +8,7 @@
 #include "auth/claims/claim_rules.h"
 #include "auth/claims/claim_values.h"
 #include "auth/sasl/jwt.h"
-#include "server/config/config_text.h"
+#include "server/config/files/config_text.h"
 #include "wire/base/process_singleton.h"
 
 namespace muir::server {
