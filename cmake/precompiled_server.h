@@ -2,7 +2,7 @@
 #pragma once
 #include "cmake/precompiled.h"
 #include "server/config/broker_config.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/runtime/pool.h"
 #include "server/runtime/shard.h"
 #include "server/transport/transport.h"

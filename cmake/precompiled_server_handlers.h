@@ -3,5 +3,5 @@
 #include "cmake/precompiled.h"
 #include "server/broker/services/broker_services.h"
 #include "server/kraft/channel/node_services.h"
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/request/serve.h"

@@ -6,7 +6,7 @@
 #include "server/errors/api_error.h"
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/forward.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/request/client_proof.h"
 #include "server/request/serve.h"
 #include "wire/schema/alter_user_scram_credentials_request.h"

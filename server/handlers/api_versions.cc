@@ -2,8 +2,8 @@
 
 #include "server/kraft/channel/controller_channel.h"
 #include "server/kraft/channel/node_services.h"
-#include "server/metadata/metadata_cache.h"
-#include "server/metadata/supported_features.h"
+#include "server/metadata/image/supported_features.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/request/login/sasl_authentication.h"
 #include "server/request/login/sasl_session.h"
 #include "server/request/serve.h"

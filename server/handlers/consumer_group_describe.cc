@@ -3,7 +3,7 @@
 #include "server/broker/services/broker_services.h"
 #include "server/coordinator/consumer_group/consumer_groups.h"
 #include "server/coordinator/host/group_coordinator.h"
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/request/response_list.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"

@@ -3,7 +3,7 @@
 #include "server/coordinator/consumer_group/topic_regex.h"
 #include "server/coordinator/host/coordinator_error.h"
 #include "server/coordinator/host/group_coordinator.h"
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "server/request/verdicts.h"

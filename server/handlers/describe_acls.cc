@@ -4,7 +4,7 @@
 
 #include "server/handlers/steps/acl_requests.h"
 #include "server/kraft/controller/acl_codes.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "server/request/verdicts.h"

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "server/errors/api_error.h"
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/request/serve.h"
 #include "wire/schema/describe_client_quotas_request.h"
 #include "wire/schema/describe_client_quotas_response.h"

@@ -4,7 +4,7 @@
 #include <tuple>
 #include <vector>
 
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/request/login/token_requests.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"

@@ -2,10 +2,10 @@
 #include <set>
 
 #include "server/handlers/steps/visible_topics.h"
-#include "server/metadata/internal_topics.h"
-#include "server/metadata/listener_view.h"
-#include "server/metadata/metadata_cache.h"
-#include "server/metadata/topic_rules.h"
+#include "server/metadata/image/listener_view.h"
+#include "server/metadata/image/topic_rules.h"
+#include "server/metadata/publishing/metadata_cache.h"
+#include "server/metadata/state/internal_topics.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "server/request/verdicts.h"

@@ -1,7 +1,7 @@
 #include <map>
 #include <string>
 
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/request/serve.h"
 #include "wire/schema/describe_user_scram_credentials_request.h"
 #include "wire/schema/describe_user_scram_credentials_response.h"

@@ -6,7 +6,7 @@
 #include "server/handlers/steps/current_leader.h"
 #include "server/handlers/steps/metadata_fetch.h"
 #include "server/handlers/steps/topic_lookup.h"
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/replica/fetching/fetcher.h"
 #include "server/request/request_audit.h"
 #include "server/request/request_measures.h"

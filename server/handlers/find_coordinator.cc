@@ -5,7 +5,7 @@
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/coordinator/host/share_coordinator.h"
 #include "server/coordinator/host/transaction_coordinator.h"
-#include "server/metadata/listener_view.h"
+#include "server/metadata/image/listener_view.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "wire/base/java_integer.h"

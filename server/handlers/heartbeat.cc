@@ -1,7 +1,7 @@
 #include "server/broker/services/broker_services.h"
 #include "server/coordinator/consumer_group/classic_members.h"
 #include "server/coordinator/host/group_coordinator.h"
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "wire/schema/heartbeat_request.h"

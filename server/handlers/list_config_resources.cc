@@ -2,8 +2,8 @@
 #include <string>
 
 #include "server/handlers/steps/visible_topics.h"
-#include "server/metadata/listener_view.h"
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/image/listener_view.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/request/serve.h"
 #include "wire/schema/list_config_resources_request.h"
 #include "wire/schema/list_config_resources_response.h"

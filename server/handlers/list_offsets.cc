@@ -6,7 +6,7 @@
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/fan_out.h"
 #include "server/handlers/steps/topic_lookup.h"
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/replica/partitions/special_timestamp.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"

@@ -2,7 +2,7 @@
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/fan_out.h"
 #include "server/handlers/steps/topic_lookup.h"
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "server/request/verdicts.h"

@@ -1,7 +1,7 @@
 #include "server/broker/services/broker_services.h"
 #include "server/broker/share/share_group_service.h"
 #include "server/broker/share/share_services.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/request/response_list.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"

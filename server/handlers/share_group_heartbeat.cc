@@ -4,7 +4,7 @@
 #include "server/broker/share/share_group_service.h"
 #include "server/broker/share/share_services.h"
 #include "server/config/files/config_text.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "wire/codec/java_string.h"

@@ -2,7 +2,7 @@
 #include "server/config/files/config_text.h"
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/coordinator/streams_group/streams_groups.h"
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/request/serve.h"
 #include "wire/schema/streams_group_topology_description_update_request.h"
 #include "wire/schema/streams_group_topology_description_update_response.h"

@@ -13,7 +13,7 @@
 #include "auth/acl/authorizer.h"
 #include "server/config/broker_config.h"
 #include "server/handlers/all_apis.h"
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/net/connection.h"
 #include "server/net/pipeline.h"
 #include "server/request/login/sasl_session.h"

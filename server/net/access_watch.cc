@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "auth/tls/trust/certificate_ids.h"
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/net/current_tls.h"
 #include "server/request/client_proof.h"
 #include "server/request/login/sasl_session.h"

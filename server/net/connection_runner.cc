@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/net/handover.h"
 #include "server/net/pipeline.h"
 #include "server/net/shard_connections.h"

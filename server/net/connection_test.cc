@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/replica/fetching/fetch_cancellation.h"
 #include "server/tenancy/tenant/tenant.h"
 #include "server/transport/errc.h"

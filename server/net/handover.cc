@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "auth/sasl/scram_credential.h"
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/request/client_proof.h"
 #include "server/request/services.h"
 #include "server/request/tenancy.h"

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "server/errors/handler_errc.h"
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/request/client_proof.h"
 #include "server/request/enveloped_session.h"
 #include "server/request/http_session.h"

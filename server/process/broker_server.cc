@@ -13,7 +13,7 @@
 #include "server/broker/tiering/tiering.h"
 #include "server/config/tiering/tiered_store.h"
 #include "server/kraft/channel/node_services.h"
-#include "server/metadata/dynamic_broker_config.h"
+#include "server/metadata/publishing/dynamic_broker_config.h"
 #include "server/process/login_checks.h"
 #include "server/process/share_delivery.h"
 #include "server/process/stall_watch.h"

@@ -20,7 +20,7 @@
 #include "server/coordinator/host/share_state_client.h"
 #include "server/coordinator/host/transaction_coordinator.h"
 #include "server/kraft/channel/controller_channel.h"
-#include "server/metadata/metadata_lease.h"
+#include "server/metadata/publishing/metadata_lease.h"
 #include "server/process/shared_server.h"
 #include "server/replica/fetching/fetcher.h"
 #include "server/replica/partitions/log_manager.h"

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "server/metadata/dynamic_broker_config.h"
+#include "server/metadata/publishing/dynamic_broker_config.h"
 
 namespace muir::server {
 namespace {

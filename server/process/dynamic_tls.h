@@ -2,8 +2,8 @@
 
 #include <memory>
 
-#include "server/metadata/metadata_image.h"
-#include "server/metadata/metadata_subscriber.h"
+#include "server/metadata/image/metadata_image.h"
+#include "server/metadata/publishing/metadata_subscriber.h"
 #include "server/net/tls_reload.h"
 
 namespace muir::server {

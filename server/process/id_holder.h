@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "server/kraft/controller/controller.h"
-#include "server/metadata/metadata_listener.h"
+#include "server/metadata/publishing/metadata_listener.h"
 
 namespace muir::server {
 

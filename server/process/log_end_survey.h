@@ -1,7 +1,7 @@
 #pragma once
 
 #include "server/kraft/controller/log_ends.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "wire/base/task.h"
 
 namespace muir::server {

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "server/config/broker_config.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "wire/base/bytes.h"
 
 namespace muir::server {

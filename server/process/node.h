@@ -8,7 +8,7 @@
 #include "server/admin/registry/registry_http.h"
 #include "server/kraft/channel/controller_channel.h"
 #include "server/kraft/channel/node_services.h"
-#include "server/metadata/dynamic_broker_config.h"
+#include "server/metadata/publishing/dynamic_broker_config.h"
 #include "server/process/broker_server.h"
 #include "server/process/controller_server.h"
 #include "server/process/dead_broker_watch.h"

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "server/handlers/all_apis.h"
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/process/proxy_listeners.h"
 #include "server/proxy/links/proxy_links.h"
 #include "server/proxy/proxy_apis.h"

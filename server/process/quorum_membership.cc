@@ -1,7 +1,7 @@
 #include "server/process/quorum_membership.h"
 
 #include "server/kraft/channel/registration_fields.h"
-#include "server/metadata/supported_features.h"
+#include "server/metadata/image/supported_features.h"
 #include "server/runtime/log.h"
 #include "wire/schema/add_raft_voter_request.h"
 #include "wire/schema/add_raft_voter_response.h"

@@ -8,7 +8,7 @@
 #include "server/config/files/config_error.h"
 #include "server/kraft/quorum/metadata_log.h"
 #include "server/kraft/quorum/metadata_quorum.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "storage/disk/disk.h"
 #include "wire/base/bytes.h"
 

@@ -4,7 +4,7 @@
 #include <map>
 
 #include "server/config/listeners/sasl_listener.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/net/server.h"
 #include "server/proxy/proxy_services.h"
 #include "server/tenancy/tenant/tenant_cache.h"

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "auth/sasl/made_up_credential.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/tenancy/tenant/tenant.h"
 
 namespace muir::server {

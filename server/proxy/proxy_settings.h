@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "server/config/broker_config.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/proxy/node_ids.h"
 #include "server/proxy/route_settings.h"
 #include "server/tenancy/tenant/tenant.h"

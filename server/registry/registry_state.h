@@ -4,7 +4,7 @@
 #include <ranges>
 #include <tuple>
 
-#include "server/metadata/bucket_map.h"
+#include "server/metadata/image/bucket_map.h"
 #include "server/registry/stored_schema.h"
 
 namespace muir::server {

@@ -1,6 +1,6 @@
 #include "server/request/client_proof.h"
 
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/request/services.h"
 #include "server/tenancy/tenant/tenant_session.h"
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "server/metadata/password_proof.h"
+#include "server/metadata/image/password_proof.h"
 #include "server/request/session.h"
 
 namespace muir::server {

@@ -5,7 +5,7 @@
 #include <span>
 #include <string_view>
 
-#include "server/metadata/topic_name.h"
+#include "server/metadata/image/topic_name.h"
 #include "server/request/api_table.h"
 #include "wire/codec/error_code.h"
 

@@ -1,8 +1,8 @@
 #include "server/request/request_context.h"
 
-#include "server/metadata/metadata_cache.h"
-#include "server/metadata/metadata_image.h"
-#include "server/metadata/system_topics.h"
+#include "server/metadata/image/metadata_image.h"
+#include "server/metadata/publishing/metadata_cache.h"
+#include "server/metadata/state/system_topics.h"
 #include "server/request/services.h"
 #include "server/request/verdicts.h"
 #include "server/runtime/log.h"

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "auth/acl/authorizer.h"
-#include "server/metadata/topic_name.h"
+#include "server/metadata/image/topic_name.h"
 #include "server/request/api_permissions.h"
 #include "server/request/session.h"
 #include "server/runtime/yield_to_loop.h"

@@ -4,7 +4,7 @@
 #include <memory>
 #include <optional>
 
-#include "server/metadata/mutation_quota.h"
+#include "server/metadata/image/mutation_quota.h"
 #include "server/request/request_context.h"
 #include "server/tenancy/quota/client_quota_manager.h"
 #include "server/tenancy/quota/quota_limits.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "server/errors/handler_errc.h"
-#include "server/metadata/topic_rules.h"
+#include "server/metadata/image/topic_rules.h"
 #include "server/request/response_memory.h"
 #include "server/request/response_size.h"
 #include "server/request/services.h"

@@ -5,7 +5,7 @@
 
 #include "server/config/connection_resource.h"
 #include "server/config/tenant_resource.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/request/large_request.h"
 #include "server/request/services.h"
 #include "wire/codec/visit_entities.h"

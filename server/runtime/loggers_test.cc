@@ -66,7 +66,7 @@ TEST_F(Loggers, BelongToTheFolderOfTheSourceFile) {
 TEST_F(Loggers, KeepTheirNamesWhenCodeMoves) {
   for (const auto& [file, logger] :
        {std::pair{"/src/server/tenancy/quota/client_quota_manager.cc", "server.throttling"},
-        std::pair{"server/metadata/metadata_publisher.cc", "server.publishing"},
+        std::pair{"server/metadata/publishing/metadata_publisher.cc", "server.publishing"},
         std::pair{"../server/kraft/controller/controller_service.cc", "server.active_controller"},
         std::pair{"../server/kraft/controller/controller.cc", "server.controller"},
         std::pair{"../server/kraft/quorum/metadata_quorum.cc", "server.quorum"},

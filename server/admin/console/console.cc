@@ -13,7 +13,7 @@
 #include "server/config/console_client_id.h"
 #include "server/config/files/config_text.h"
 #include "server/config/files/settings_file.h"
-#include "server/metadata/internal_topics.h"
+#include "server/metadata/state/internal_topics.h"
 #include "server/runtime/log.h"
 #include "server/transport/client_stores.h"
 #include "wire/codec/utf8.h"

@@ -6,7 +6,7 @@
 #include "server/admin/metrics/metric_sources.h"
 #include "server/broker/services/broker_services.h"
 #include "server/config/machine/processors.h"
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/runtime/yield_to_loop.h"
 
 namespace muir::server::cruise_control {

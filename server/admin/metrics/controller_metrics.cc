@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "server/admin/metrics/writers.h"
-#include "server/metadata/supported_features.h"
+#include "server/metadata/image/supported_features.h"
 
 namespace muir::server {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "server/admin/metrics/metric_sources.h"
 #include "server/admin/metrics/scrape_gate.h"
-#include "server/metadata/metadata_subscriber.h"
+#include "server/metadata/publishing/metadata_subscriber.h"
 #include "server/runtime/metrics/exposition.h"
 #include "server/runtime/metrics/recent_values.h"
 #include "server/runtime/metrics/shard_metrics.h"

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "server/kraft/quorum/quorum_description.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/runtime/metrics/shard_metrics.h"
 
 // The values of one scrape.  The shards copy them, and the thread of the HTTP request turns them into text.

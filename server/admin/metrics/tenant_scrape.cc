@@ -7,7 +7,7 @@
 #include "server/admin/metrics/tenant_metrics.h"
 #include "server/admin/metrics/writers.h"
 #include "server/broker/services/broker_services.h"
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/tenancy/quota/client_quota_manager.h"
 #include "server/tenancy/quota/tenant_budget.h"
 #include "server/tenancy/tenant/owned_topics.h"

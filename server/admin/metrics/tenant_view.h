@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <string_view>
 
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/tenancy/tenant/tenant.h"
 
 namespace muir::server {

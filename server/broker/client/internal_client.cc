@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "server/errors/to_wire.h"
-#include "server/metadata/listener_view.h"
+#include "server/metadata/image/listener_view.h"
 
 namespace muir::server {
 namespace {

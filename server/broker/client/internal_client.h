@@ -5,7 +5,7 @@
 #include <string>
 
 #include "server/broker/client/cluster_client.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/replica/partitions/hosted_replicas.h"
 #include "server/transport/node_clients.h"
 

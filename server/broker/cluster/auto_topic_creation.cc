@@ -3,7 +3,7 @@
 #include <forward_list>
 
 #include "server/kraft/channel/controller_channel.h"
-#include "server/metadata/internal_topics.h"
+#include "server/metadata/state/internal_topics.h"
 #include "server/runtime/log.h"
 #include "wire/schema/create_topics_request.h"
 #include "wire/schema/create_topics_response.h"

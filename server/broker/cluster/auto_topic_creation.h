@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "server/kraft/channel/controller_channel.h"
-#include "server/metadata/topic_name.h"
+#include "server/metadata/image/topic_name.h"
 #include "server/request/request_mutations.h"
 #include "server/request/services.h"
 #include "wire/base/task.h"

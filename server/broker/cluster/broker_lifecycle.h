@@ -11,7 +11,7 @@
 
 #include "server/config/broker_config.h"
 #include "server/kraft/channel/controller_channel.h"
-#include "server/metadata/metadata_publisher.h"
+#include "server/metadata/publishing/metadata_publisher.h"
 #include "server/replica/partitions/periodic.h"
 #include "server/replica/partitions/topic_id_partition.h"
 #include "wire/base/uuid.h"

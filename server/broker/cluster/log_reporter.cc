@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/metadata/changed_partitions.h"
+#include "server/metadata/image/changed_partitions.h"
 #include "server/runtime/yield_to_loop.h"
 
 namespace muir::server {

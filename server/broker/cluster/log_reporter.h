@@ -4,7 +4,7 @@
 #include <span>
 
 #include "server/broker/cluster/broker_lifecycle.h"
-#include "server/metadata/log_report.h"
+#include "server/metadata/image/log_report.h"
 #include "server/replica/partitions/hosted_replicas.h"
 #include "server/replica/partitions/periodic.h"
 

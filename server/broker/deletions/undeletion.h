@@ -1,8 +1,8 @@
 #pragma once
 
 #include "server/broker/links/links.h"
-#include "server/metadata/deletions.h"
 #include "server/metadata/links/deletion_calls.h"
+#include "server/metadata/state/deletions.h"
 
 namespace muir::server {
 

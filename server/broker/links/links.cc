@@ -11,8 +11,8 @@
 #include "server/broker/services/broker_services.h"
 #include "server/broker/tenants/tenant_store.h"
 #include "server/kraft/channel/node_services.h"
-#include "server/metadata/listener_view.h"
-#include "server/metadata/protections.h"
+#include "server/metadata/image/listener_view.h"
+#include "server/metadata/state/protections.h"
 
 namespace muir::server {
 namespace {

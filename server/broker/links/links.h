@@ -7,7 +7,7 @@
 #include "server/broker/links/context/link_context.h"
 #include "server/broker/links/timed_calls.h"
 #include "server/metadata/links/link_messages.h"
-#include "server/metadata/metadata_subscriber.h"
+#include "server/metadata/publishing/metadata_subscriber.h"
 #include "server/request/services.h"
 #include "server/transport/node_client_pool.h"
 

@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "server/metadata/links/link_call.h"
+#include "server/metadata/calls/link_call.h"
 #include "server/runtime/shard.h"
 
 namespace muir::server {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "server/metadata/links/link_call.h"
+#include "server/metadata/calls/link_call.h"
 #include "server/request/request_context.h"
 #include "server/schemas/registry_call.h"
 

@@ -1,6 +1,6 @@
 #include "server/broker/registry/loaded_registry.h"
 
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/pool.h"

@@ -2,11 +2,11 @@
 
 #include "server/broker/links/links.h"
 #include "server/broker/services/broker_services.h"
-#include "server/metadata/internal_topics.h"
-#include "server/metadata/links/link_json.h"
-#include "server/metadata/metadata_cache.h"
-#include "server/metadata/metadata_lease.h"
-#include "server/metadata/protections.h"
+#include "server/metadata/calls/link_json.h"
+#include "server/metadata/publishing/metadata_cache.h"
+#include "server/metadata/publishing/metadata_lease.h"
+#include "server/metadata/state/internal_topics.h"
+#include "server/metadata/state/protections.h"
 #include "server/runtime/log.h"
 #include "wire/codec/json_members.h"
 

@@ -5,7 +5,7 @@
 
 #include "server/broker/client/internal_client.h"
 #include "server/broker/registry/registry_writer.h"
-#include "server/metadata/links/link_call.h"
+#include "server/metadata/calls/link_call.h"
 #include "storage/log/files/append_queue.h"
 
 namespace muir::server {

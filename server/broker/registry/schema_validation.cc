@@ -2,8 +2,8 @@
 
 #include "server/broker/registry/registries.h"
 #include "server/broker/services/broker_services.h"
-#include "server/metadata/internal_topics.h"
-#include "server/metadata/protections.h"
+#include "server/metadata/state/internal_topics.h"
+#include "server/metadata/state/protections.h"
 #include "server/request/large_request.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"

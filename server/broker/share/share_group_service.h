@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "server/coordinator/share_group/share_commands.h"
-#include "server/metadata/metadata_subscriber.h"
+#include "server/metadata/publishing/metadata_subscriber.h"
 #include "wire/base/task.h"
 #include "wire/base/task_group.h"
 

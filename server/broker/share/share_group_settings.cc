@@ -1,7 +1,7 @@
 #include "server/broker/share/share_group_settings.h"
 
 #include "server/config/files/iso_duration.h"
-#include "server/metadata/metadata_version.h"
+#include "server/metadata/image/metadata_version.h"
 #include "server/replica/partitions/special_timestamp.h"
 
 namespace muir::server {

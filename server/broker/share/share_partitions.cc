@@ -6,7 +6,7 @@
 
 #include "server/broker/share/share_partition.h"
 #include "server/errors/to_wire.h"
-#include "server/metadata/metadata_version.h"
+#include "server/metadata/image/metadata_version.h"
 #include "server/replica/fetching/fetch_round.h"
 #include "server/runtime/metrics/shard_metrics.h"
 

@@ -7,7 +7,7 @@
 #include "server/broker/share/session_fetch.h"
 #include "server/broker/share/share_fetch.h"
 #include "server/broker/share/share_sessions.h"
-#include "server/metadata/metadata_subscriber.h"
+#include "server/metadata/publishing/metadata_subscriber.h"
 #include "server/replica/fetching/fetch_cancellation.h"
 #include "server/replica/partitions/hosted_replicas.h"
 

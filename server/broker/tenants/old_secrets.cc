@@ -1,6 +1,6 @@
 #include "server/broker/tenants/old_secrets.h"
 
-#include "server/metadata/record_frame.h"
+#include "server/metadata/image/record_frame.h"
 #include "server/tenancy/tenant/tenant_security.h"
 
 namespace muir::server {

@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
-#include "server/metadata/deletions.h"
-#include "server/metadata/internal_topics.h"
 #include "server/metadata/links/link_record.h"
+#include "server/metadata/state/deletions.h"
+#include "server/metadata/state/internal_topics.h"
 #include "server/tenancy/tenant/owned_topics.h"
 
 namespace muir::server {

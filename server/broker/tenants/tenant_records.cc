@@ -8,8 +8,8 @@
 
 #include "auth/sasl/scram_credential.h"
 #include "server/config/files/config_text.h"
-#include "server/metadata/record_codec.h"
-#include "server/metadata/scram_image.h"
+#include "server/metadata/image/record_codec.h"
+#include "server/metadata/image/scram_image.h"
 #include "wire/record/batch_builder.h"
 #include "wire/schema/access_control_entry_record.h"
 #include "wire/schema/client_quota_record.h"

@@ -5,7 +5,7 @@
 #include "server/broker/services/broker_services.h"
 #include "server/broker/tenants/tenant_records.h"
 #include "server/kraft/channel/controller_channel.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/request/services.h"
 #include "wire/base/task.h"
 

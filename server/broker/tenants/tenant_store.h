@@ -12,7 +12,7 @@
 #include "server/broker/tenants/tenant_table.h"
 #include "server/broker/tenants/turn_records.h"
 #include "server/kraft/controller/controller_service.h"
-#include "server/metadata/metadata_publisher.h"
+#include "server/metadata/publishing/metadata_publisher.h"
 #include "server/replica/partitions/periodic.h"
 #include "server/runtime/service_groups.h"
 #include "server/tenancy/tenant/tenant_cache.h"

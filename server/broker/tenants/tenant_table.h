@@ -13,7 +13,7 @@
 
 #include "server/broker/tenants/rate_shares.h"
 #include "server/broker/tenants/tenant_records.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/tenancy/tenant/tenant_set.h"
 #include "wire/base/clock.h"
 

@@ -8,7 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "server/broker/tenants/broker_absences.h"
-#include "server/metadata/record_codec.h"
+#include "server/metadata/image/record_codec.h"
 #include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/access_control_entry_record.h"
 #include "wire/schema/client_quota_record.h"

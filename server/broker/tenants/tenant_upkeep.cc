@@ -12,7 +12,7 @@
 #include "server/kraft/channel/controller_channel.h"
 #include "server/kraft/channel/node_services.h"
 #include "server/kraft/channel/system_topic_creation.h"
-#include "server/metadata/internal_topics.h"
+#include "server/metadata/state/internal_topics.h"
 #include "server/replica/encryption/shared_keys.h"
 #include "server/replica/partitions/log_cleaner.h"
 #include "server/runtime/log.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "server/metadata/deletions.h"
+#include "server/metadata/state/deletions.h"
 
 namespace muir::server {
 

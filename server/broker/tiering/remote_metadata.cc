@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "server/kraft/channel/system_topic_creation.h"
-#include "server/metadata/deletions.h"
+#include "server/metadata/state/deletions.h"
 #include "storage/log/batches/state_records.h"
 #include "storage/stores/file_store.h"
 #include "storage/tiering/remote_records.h"

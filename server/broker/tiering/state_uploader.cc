@@ -6,9 +6,9 @@
 #include "server/coordinator/group/group_machine.h"
 #include "server/coordinator/group/group_record.h"
 #include "server/coordinator/host/coordinator_partitions.h"
-#include "server/metadata/link_resources.h"
-#include "server/metadata/record_codec.h"
-#include "server/metadata/system_topics.h"
+#include "server/metadata/image/record_codec.h"
+#include "server/metadata/state/link_resources.h"
+#include "server/metadata/state/system_topics.h"
 #include "storage/tiering/remote_records.h"
 #include "wire/schema/config_record.h"
 

@@ -1,6 +1,6 @@
 #include "server/broker/tiering/tiered_replica.h"
 
-#include "server/metadata/deletions.h"
+#include "server/metadata/state/deletions.h"
 #include "storage/log/segment/log_encryption.h"
 #include "storage/tiering/remote_expiry.h"
 

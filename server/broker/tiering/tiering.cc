@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "server/metadata/deletions.h"
+#include "server/metadata/state/deletions.h"
 #include "server/replica/partitions/log_config_of.h"
 #include "wire/base/backoff.h"
 

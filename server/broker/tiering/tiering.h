@@ -10,7 +10,7 @@
 #include "server/broker/tiering/segment_uploader.h"
 #include "server/broker/tiering/state_uploader.h"
 #include "server/broker/tiering/store_watch.h"
-#include "server/metadata/metadata_subscriber.h"
+#include "server/metadata/publishing/metadata_subscriber.h"
 #include "server/replica/partitions/remote_logs.h"
 
 namespace muir::server {

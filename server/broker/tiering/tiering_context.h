@@ -11,7 +11,7 @@
 #include "server/broker/tiering/tiering_figures.h"
 #include "server/broker/tiering/tiering_settings.h"
 #include "server/kraft/channel/controller_channel.h"
-#include "server/metadata/metadata_publisher.h"
+#include "server/metadata/publishing/metadata_publisher.h"
 #include "server/replica/partitions/hosted_replicas.h"
 #include "server/replica/partitions/periodic.h"
 #include "server/runtime/log_rate_limiter.h"

@@ -7,7 +7,7 @@
 
 #include "server/config/files/config_text.h"
 #include "server/config/keys/client_keys.h"
-#include "server/metadata/links/link_json.h"
+#include "server/metadata/calls/link_json.h"
 
 namespace muir::server::link_reports {
 namespace {

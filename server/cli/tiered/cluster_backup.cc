@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "server/metadata/metadata_changes.h"
-#include "server/metadata/topic_rules.h"
+#include "server/metadata/image/metadata_changes.h"
+#include "server/metadata/image/topic_rules.h"
 #include "storage/objects/segment_manifest.h"
 #include "wire/base/java_integer.h"
 

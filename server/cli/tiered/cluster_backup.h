@@ -3,7 +3,7 @@
 #include <map>
 #include <set>
 
-#include "server/metadata/partition_key.h"
+#include "server/metadata/image/partition_key.h"
 #include "server/metadata/tiering/store_claim.h"
 
 namespace muir::server {

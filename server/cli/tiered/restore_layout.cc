@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "server/config/files/config_text.h"
-#include "server/metadata/config_resource.h"
-#include "server/metadata/link_resources.h"
-#include "server/metadata/record_codec.h"
-#include "server/metadata/system_topics.h"
+#include "server/metadata/image/config_resource.h"
+#include "server/metadata/image/record_codec.h"
+#include "server/metadata/state/link_resources.h"
+#include "server/metadata/state/system_topics.h"
 #include "storage/tiering/remote_records.h"
 #include "wire/base/java_integer.h"
 #include "wire/record/crc32c.h"

@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "server/cli/tiered/restored_state.h"
-#include "server/metadata/system_topics.h"
-#include "server/metadata/topic_rules.h"
+#include "server/metadata/image/topic_rules.h"
+#include "server/metadata/state/system_topics.h"
 #include "storage/log/producers/producer_snapshots.h"
 #include "storage/objects/segment_manifest.h"
 #include "storage/tiering/log_history.h"

@@ -5,7 +5,7 @@
 #include "server/cli/tiered/cluster_backup.h"
 #include "server/cli/tiered/restored_logs.h"
 #include "server/config/keys/tiered_url.h"
-#include "server/metadata/system_topics.h"
+#include "server/metadata/state/system_topics.h"
 #include "storage/objects/segment_manifest.h"
 #include "wire/schema/describe_configs_request.h"
 #include "wire/schema/describe_configs_response.h"

@@ -10,7 +10,7 @@
 #include "server/cli/tiered/store_inventory.h"
 #include "server/client/admin/json_values.h"
 #include "server/client/tiering/remote_metadata_reader.h"
-#include "server/metadata/link_resources.h"
+#include "server/metadata/state/link_resources.h"
 #include "storage/disk/memory_file.h"
 #include "storage/objects/segment_manifest.h"
 #include "storage/tiering/remote_segments.h"

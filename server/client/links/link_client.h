@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "server/client/connection/cluster_connection.h"
-#include "server/metadata/links/link_call.h"
-#include "server/metadata/links/link_json.h"
+#include "server/metadata/calls/link_call.h"
+#include "server/metadata/calls/link_json.h"
 #include "server/metadata/links/link_messages.h"
 
 namespace muir::server::operations {

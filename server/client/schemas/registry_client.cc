@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "server/client/connection/retry_timer.h"
-#include "server/metadata/links/link_call.h"
-#include "server/metadata/links/link_json.h"
+#include "server/metadata/calls/link_call.h"
+#include "server/metadata/calls/link_json.h"
 #include "server/runtime/http/url_fetch.h"
 #include "wire/codec/json_members.h"
 

@@ -12,7 +12,7 @@
 #include "server/coordinator/consumer_group/consumer_settings.h"
 #include "server/coordinator/consumer_group/member.h"
 #include "server/coordinator/machine/effects.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 
 namespace muir::server::consumer {
 

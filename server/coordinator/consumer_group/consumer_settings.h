@@ -5,7 +5,7 @@
 
 #include "server/config/broker_config.h"
 #include "server/coordinator/consumer_group/assignors.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 
 namespace muir::server::consumer {
 

@@ -10,7 +10,7 @@
 
 #include "server/coordinator/group/classic_member.h"
 #include "server/coordinator/group/membership.h"
-#include "server/metadata/partition_key.h"
+#include "server/metadata/image/partition_key.h"
 #include "wire/base/uuid.h"
 
 // Consumer groups (KIP-848): the coordinator computes the assignment, and each member moves to its part with its own

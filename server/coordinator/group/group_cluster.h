@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "server/config/broker_config.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "wire/base/published_value.h"
 
 namespace muir::server {

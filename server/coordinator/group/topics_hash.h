@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 
 namespace muir::server {
 

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "server/coordinator/host/coordinator_partitions.h"
-#include "server/metadata/metadata_subscriber.h"
+#include "server/metadata/publishing/metadata_subscriber.h"
 #include "wire/codec/error_code.h"
 
 namespace muir::server {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "server/metadata/links/link_configs.h"
-#include "server/metadata/metadata_lease.h"
+#include "server/metadata/publishing/metadata_lease.h"
 #include "server/replica/partitions/partitions_testing.h"
 
 namespace muir::server {

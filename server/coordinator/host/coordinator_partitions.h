@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "server/coordinator/host/state_machine_partition.h"
-#include "server/metadata/metadata_changes.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_changes.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/replica/partitions/hosted_replicas.h"
 #include "wire/base/task.h"
 

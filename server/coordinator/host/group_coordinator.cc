@@ -3,8 +3,8 @@
 #include "server/coordinator/host/group_kinds.h"
 #include "server/coordinator/host/record_cost.h"
 #include "server/coordinator/transaction/producer_salt.h"
-#include "server/metadata/deletions.h"
 #include "server/metadata/links/link_record.h"
+#include "server/metadata/state/deletions.h"
 #include "wire/base/uuid.h"
 
 namespace muir::server {

@@ -8,7 +8,7 @@
 #include "server/coordinator/group/group_cluster.h"
 #include "server/coordinator/group/group_machine.h"
 #include "server/coordinator/host/coordinator_host.h"
-#include "server/metadata/internal_topics.h"
+#include "server/metadata/state/internal_topics.h"
 
 namespace muir::server {
 

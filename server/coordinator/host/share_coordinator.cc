@@ -6,7 +6,7 @@
 
 #include "server/coordinator/host/concurrently.h"
 #include "server/coordinator/host/coordinator_measures.h"
-#include "server/metadata/deletions.h"
+#include "server/metadata/state/deletions.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {

@@ -7,7 +7,7 @@
 #include "server/config/broker_config.h"
 #include "server/coordinator/host/coordinator_host.h"
 #include "server/coordinator/share_state/share_state_machine.h"
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/replica/partitions/periodic.h"
 
 namespace muir::server {

@@ -8,7 +8,7 @@
 #include "server/coordinator/host/concurrently.h"
 #include "server/coordinator/host/share_calls.h"
 #include "server/coordinator/host/share_coordinator.h"
-#include "server/metadata/listener_view.h"
+#include "server/metadata/image/listener_view.h"
 #include "wire/base/backoff.h"
 
 namespace muir::server {

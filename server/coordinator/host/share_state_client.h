@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "server/coordinator/share_state/share_state_command.h"
-#include "server/metadata/metadata_subscriber.h"
+#include "server/metadata/publishing/metadata_subscriber.h"
 #include "wire/base/task.h"
 
 namespace muir::server {

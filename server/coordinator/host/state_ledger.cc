@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "server/metadata/internal_topics.h"
+#include "server/metadata/state/internal_topics.h"
 #include "server/replica/partitions/partition.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"

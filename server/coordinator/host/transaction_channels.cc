@@ -1,7 +1,7 @@
 #include "server/coordinator/host/transaction_channels.h"
 
-#include "server/metadata/internal_topics.h"
-#include "server/metadata/listener_view.h"
+#include "server/metadata/image/listener_view.h"
+#include "server/metadata/state/internal_topics.h"
 #include "server/runtime/yield_to_loop.h"
 
 namespace muir::server {

@@ -10,7 +10,7 @@
 #include "server/coordinator/host/broker_calls.h"
 #include "server/coordinator/host/marker_writer.h"
 #include "server/coordinator/host/transaction_calls.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 
 namespace muir::server {
 

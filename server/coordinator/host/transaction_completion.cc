@@ -3,7 +3,7 @@
 #include "server/coordinator/host/coordinator_measures.h"
 #include "server/coordinator/host/record_cost.h"
 #include "server/coordinator/host/transaction_coordinator.h"
-#include "server/metadata/deletions.h"
+#include "server/metadata/state/deletions.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/troubles.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "server/metadata/internal_topics.h"
+#include "server/metadata/state/internal_topics.h"
 
 namespace muir::server {
 namespace {

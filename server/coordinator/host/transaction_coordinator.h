@@ -10,7 +10,7 @@
 #include "server/coordinator/host/coordinator_host.h"
 #include "server/coordinator/host/transaction_channels.h"
 #include "server/coordinator/transaction/transaction_machine.h"
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/replica/partitions/periodic.h"
 
 namespace muir::server {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "server/coordinator/share_group/share_group.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 
 namespace muir::server {
 

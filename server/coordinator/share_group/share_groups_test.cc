@@ -7,7 +7,7 @@
 
 #include <gtest/gtest.h>
 
-#include "server/metadata/metadata_changes.h"
+#include "server/metadata/image/metadata_changes.h"
 #include "wire/base/check.h"
 
 namespace muir::server {

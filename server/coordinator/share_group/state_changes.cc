@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "server/coordinator/share_group/share_group_record.h"
-#include "server/metadata/deletions.h"
+#include "server/metadata/state/deletions.h"
 
 namespace muir::server {
 namespace {

@@ -11,7 +11,7 @@
 
 #include "server/coordinator/machine/effects.h"
 #include "server/coordinator/share_group/share_commands.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 
 namespace muir::server {
 

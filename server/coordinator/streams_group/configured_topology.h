@@ -9,7 +9,7 @@
 
 #include "server/coordinator/streams_group/reply.h"
 #include "server/coordinator/streams_group/topology.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 
 namespace muir::server::streams {
 

@@ -9,7 +9,7 @@
 #include "server/config/topics/topic_values.h"
 #include "server/errors/to_wire.h"
 #include "server/handlers/old_versions/old_exchange.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/request/large_request.h"
 #include "server/request/old_clients.h"
 #include "server/request/services.h"

@@ -9,7 +9,7 @@
 #include "server/config/keys/key_table.h"
 #include "server/config/reconfiguration.h"
 #include "server/handlers/steps/effective_config.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/request/request_context.h"
 #include "server/request/services.h"
 

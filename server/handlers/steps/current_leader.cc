@@ -1,8 +1,8 @@
 #include "server/handlers/steps/current_leader.h"
 
 #include "server/broker/services/broker_services.h"
-#include "server/metadata/listener_view.h"
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/image/listener_view.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/replica/partitions/replica_manager.h"
 #include "server/request/services.h"
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/request/request_context.h"
 
 namespace muir::server {

@@ -4,10 +4,10 @@
 
 #include "server/broker/deletions/undeletion.h"
 #include "server/broker/services/broker_services.h"
+#include "server/metadata/image/topic_rules.h"
 #include "server/metadata/links/link_record.h"
-#include "server/metadata/protections.h"
-#include "server/metadata/system_topics.h"
-#include "server/metadata/topic_rules.h"
+#include "server/metadata/state/protections.h"
+#include "server/metadata/state/system_topics.h"
 #include "server/request/verdicts.h"
 #include "server/runtime/log.h"
 #include "server/tenancy/tenant/metadata_allowance.h"

@@ -2,7 +2,7 @@
 
 #include <set>
 
-#include "server/metadata/links/link_call.h"
+#include "server/metadata/calls/link_call.h"
 #include "server/request/request_context.h"
 
 namespace muir::server {

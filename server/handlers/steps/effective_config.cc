@@ -1,6 +1,6 @@
 #include "server/handlers/steps/effective_config.h"
 
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/request/request_context.h"
 #include "server/request/services.h"
 

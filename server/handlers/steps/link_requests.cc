@@ -11,7 +11,7 @@
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/deletion_requests.h"
 #include "server/kraft/channel/node_services.h"
-#include "server/metadata/metadata_lease.h"
+#include "server/metadata/publishing/metadata_lease.h"
 #include "server/request/large_request.h"
 #include "server/request/services.h"
 #include "server/request/verdicts.h"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "server/metadata/links/link_call.h"
+#include "server/metadata/calls/link_call.h"
 #include "server/request/request_context.h"
 
 namespace muir::server {

@@ -6,7 +6,7 @@
 
 #include "server/broker/services/broker_services.h"
 #include "server/coordinator/host/group_coordinator.h"
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/request/request_context.h"
 #include "server/request/services.h"
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "server/config/keys/old_settings.h"
-#include "server/metadata/configurations_image.h"
+#include "server/metadata/image/configurations_image.h"
 #include "server/request/request_context.h"
 
 // Turns the settings of a request that only Kafka 3.9 accepts into ones that every controller accepts.

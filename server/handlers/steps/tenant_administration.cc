@@ -12,7 +12,7 @@
 #include "server/handlers/steps/tenant_access.h"
 #include "server/handlers/steps/tenant_delegation.h"
 #include "server/kraft/channel/node_services.h"
-#include "server/metadata/internal_topics.h"
+#include "server/metadata/state/internal_topics.h"
 #include "server/tenancy/tenant/tenant_security.h"
 #include "wire/codec/base64.h"
 #include "wire/schema/describe_configs_request.h"

@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/request/client_proof.h"
 #include "server/request/services.h"
 #include "server/tenancy/tenant/tenant_cache.h"

@@ -3,7 +3,7 @@
 #include <optional>
 #include <string_view>
 
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/replica/partitions/topic_id_partition.h"
 #include "server/request/request_context.h"
 

@@ -6,7 +6,7 @@
 #include "server/coordinator/host/transaction_coordinator.h"
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/fan_out.h"
-#include "server/metadata/internal_topics.h"
+#include "server/metadata/state/internal_topics.h"
 #include "server/request/services.h"
 #include "server/runtime/metrics/shard_metrics.h"
 #include "wire/base/backoff.h"

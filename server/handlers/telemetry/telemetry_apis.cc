@@ -3,7 +3,7 @@
 #include <string>
 
 #include "server/broker/telemetry/client_telemetry.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/request/serve.h"
 #include "wire/schema/get_telemetry_subscriptions_request.h"
 #include "wire/schema/get_telemetry_subscriptions_response.h"

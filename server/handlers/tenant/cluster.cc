@@ -2,8 +2,8 @@
 // the real controllers.
 #include "server/handlers/tenant/ordinary_handler.h"
 #include "server/handlers/tenant/tenant_apis.h"
-#include "server/metadata/listener_view.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/listener_view.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/request/serve.h"
 #include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/describe_quorum_request.h"

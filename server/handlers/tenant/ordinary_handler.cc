@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "server/handlers/steps/effective_config.h"
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/request/services.h"
 #include "server/tenancy/tenant/tenant.h"
 #include "server/tenancy/tenant/topic_rules.h"

@@ -4,7 +4,7 @@
 
 #include "server/handlers/tenant/ordinary_handler.h"
 #include "server/handlers/tenant/tenant_apis.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/request/serve.h"
 #include "server/tenancy/tenant/owned_topics.h"
 #include "server/tenancy/tenant/tenant.h"

@@ -3,7 +3,7 @@
 #include "server/kraft/channel/controller_channel.h"
 #include "server/kraft/quorum/active_controller.h"
 #include "server/kraft/quorum/metadata_quorum.h"
-#include "server/metadata/metadata_publisher.h"
+#include "server/metadata/publishing/metadata_publisher.h"
 #include "server/runtime/service_groups.h"
 #include "server/runtime/shard.h"
 

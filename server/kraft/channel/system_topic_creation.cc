@@ -1,6 +1,6 @@
 #include "server/kraft/channel/system_topic_creation.h"
 
-#include "server/metadata/system_topics.h"
+#include "server/metadata/state/system_topics.h"
 #include "wire/schema/create_topics_request.h"
 #include "wire/schema/create_topics_response.h"
 

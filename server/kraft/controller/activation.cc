@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "server/kraft/controller/record_batch.h"
-#include "server/metadata/errc.h"
+#include "server/metadata/image/errc.h"
 #include "wire/base/check.h"
 #include "wire/schema/abort_transaction_record.h"
 #include "wire/schema/begin_transaction_record.h"

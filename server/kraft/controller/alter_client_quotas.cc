@@ -14,7 +14,7 @@
 #include <fmt/format.h>
 
 #include "server/kraft/controller/record_batch.h"
-#include "server/metadata/client_quotas_image.h"
+#include "server/metadata/image/client_quotas_image.h"
 
 namespace muir::server {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "server/kraft/controller/decide_context.h"
 #include "server/kraft/controller/record_batch.h"
-#include "server/metadata/config_resource.h"
+#include "server/metadata/image/config_resource.h"
 
 // Changing the dynamic settings of one resource: the rules, whichever API asks.
 namespace muir::server {

@@ -6,7 +6,7 @@
 
 #include "auth/sasl/scram_credential.h"
 #include "server/kraft/controller/record_batch.h"
-#include "server/metadata/scram_image.h"
+#include "server/metadata/image/scram_image.h"
 #include "wire/schema/remove_user_scram_credential_record.h"
 #include "wire/schema/user_scram_credential_record.h"
 

@@ -6,7 +6,7 @@
 
 #include "server/errors/api_error.h"
 #include "server/kraft/controller/decide_context.h"
-#include "server/metadata/partition_registration.h"
+#include "server/metadata/image/partition_registration.h"
 
 // New partitions: those that a request places by hand, and those that the controller places.
 namespace muir::server {

@@ -4,7 +4,7 @@
 
 #include "server/kraft/controller/decide_context.h"
 #include "server/kraft/controller/record_batch.h"
-#include "server/metadata/partition_key.h"
+#include "server/metadata/image/partition_key.h"
 
 namespace muir::server {
 

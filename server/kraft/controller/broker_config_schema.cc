@@ -8,7 +8,7 @@
 #include "server/config/topics/group_config.h"
 #include "server/config/topics/topic_config.h"
 #include "server/config/topics/topic_values.h"
-#include "server/metadata/topic_rules.h"
+#include "server/metadata/image/topic_rules.h"
 
 namespace muir::server {
 namespace {

@@ -9,7 +9,7 @@
 #include "server/config/keys/key_table.h"
 #include "server/config/topics/describe.h"
 #include "server/config/topics/topic_values.h"
-#include "server/metadata/retention.h"
+#include "server/metadata/state/retention.h"
 
 // The sentences in this file were observed: they are what Apache Kafka answered to the same requests.
 namespace muir::server {

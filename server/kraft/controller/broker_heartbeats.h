@@ -5,7 +5,7 @@
 #include <map>
 #include <optional>
 
-#include "server/metadata/cluster_image.h"
+#include "server/metadata/image/cluster_image.h"
 #include "wire/base/clock.h"
 #include "wire/base/ids.h"
 

@@ -10,8 +10,8 @@
 #include <fmt/format.h>
 
 #include "server/kraft/controller/leader_updates.h"
+#include "server/metadata/image/registration_fields.h"
 #include "server/metadata/links/link_record.h"
-#include "server/metadata/registration_fields.h"
 
 namespace muir::server {
 namespace {

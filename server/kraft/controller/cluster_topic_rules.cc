@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "server/metadata/system_topics.h"
+#include "server/metadata/state/system_topics.h"
 
 namespace muir::server {
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "server/errors/api_error.h"
-#include "server/metadata/config_resource.h"
-#include "server/metadata/configurations_image.h"
+#include "server/metadata/image/config_resource.h"
+#include "server/metadata/image/configurations_image.h"
 
 namespace muir::server {
 

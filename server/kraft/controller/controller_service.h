@@ -14,7 +14,7 @@
 #include "server/kraft/controller/election_log.h"
 #include "server/kraft/quorum/metadata_quorum.h"
 #include "server/kraft/quorum/snapshot_writer.h"
-#include "server/metadata/metadata_listener.h"
+#include "server/metadata/publishing/metadata_listener.h"
 #include "server/runtime/shard.h"
 #include "wire/base/result.h"
 #include "wire/base/task.h"

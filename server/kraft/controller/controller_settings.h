@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "server/config/delegation_token_config.h"
-#include "server/metadata/broker_registration.h"
-#include "server/metadata/replicas.h"
+#include "server/metadata/image/broker_registration.h"
+#include "server/metadata/image/replicas.h"
 #include "wire/base/ids.h"
 
 namespace muir::server {

@@ -3,9 +3,9 @@
 #include <optional>
 #include <utility>
 
-#include "server/metadata/errc.h"
-#include "server/metadata/record_codec.h"
-#include "server/metadata/topic_rules.h"
+#include "server/metadata/image/errc.h"
+#include "server/metadata/image/record_codec.h"
+#include "server/metadata/image/topic_rules.h"
 
 namespace muir::server {
 namespace {

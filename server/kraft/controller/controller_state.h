@@ -6,7 +6,7 @@
 
 #include "server/kraft/controller/irregular_partitions.h"
 #include "server/kraft/controller/replaced_replicas.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "wire/base/bytes.h"
 #include "wire/base/ids.h"
 #include "wire/base/result.h"

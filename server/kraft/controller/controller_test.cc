@@ -8,8 +8,8 @@
 #include <gtest/gtest.h>
 
 #include "server/kraft/controller/controller_testing.h"
-#include "server/metadata/errc.h"
-#include "server/metadata/metadata_loader.h"
+#include "server/metadata/image/errc.h"
+#include "server/metadata/publishing/metadata_loader.h"
 #include "wire/schema/begin_transaction_record.h"
 
 namespace muir::server {

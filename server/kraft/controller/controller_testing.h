@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "server/kraft/controller/controller.h"
-#include "server/metadata/record_stream_testing.h"
-#include "server/metadata/topic_rules.h"
+#include "server/metadata/image/record_stream_testing.h"
+#include "server/metadata/image/topic_rules.h"
 
 // For tests: a configuration table of four keys, and a controller with a log that is a vector.
 namespace muir::server {

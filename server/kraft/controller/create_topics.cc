@@ -13,8 +13,8 @@
 #include "server/kraft/controller/alter_config_resource.h"
 #include "server/kraft/controller/assignment.h"
 #include "server/kraft/controller/cluster_topic_rules.h"
-#include "server/metadata/link_resources.h"
-#include "server/metadata/topic_rules.h"
+#include "server/metadata/image/topic_rules.h"
+#include "server/metadata/state/link_resources.h"
 
 namespace muir::server {
 namespace {

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "server/kraft/controller/best_log.h"
-#include "server/metadata/system_topics.h"
+#include "server/metadata/state/system_topics.h"
 
 namespace muir::server {
 

@@ -19,7 +19,7 @@
 #include "server/kraft/controller/permissions.h"
 #include "server/kraft/controller/placement.h"
 #include "server/kraft/controller/reported_logs.h"
-#include "server/metadata/mutation_quota.h"
+#include "server/metadata/image/mutation_quota.h"
 #include "wire/base/clock.h"
 
 namespace muir::server {

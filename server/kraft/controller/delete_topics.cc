@@ -12,8 +12,8 @@
 #include "server/kraft/controller/deletion_notes.h"
 #include "server/kraft/controller/link_rules.h"
 #include "server/kraft/controller/system_topic_rules.h"
-#include "server/metadata/link_resources.h"
-#include "server/metadata/protections.h"
+#include "server/metadata/state/link_resources.h"
+#include "server/metadata/state/protections.h"
 
 namespace muir::server {
 namespace {

@@ -6,9 +6,9 @@
 #include "server/kraft/controller/link_edit.h"
 #include "server/kraft/controller/link_rules.h"
 #include "server/kraft/controller/retention_changes.h"
+#include "server/metadata/image/topic_rules.h"
 #include "server/metadata/links/deletion_calls.h"
-#include "server/metadata/protections.h"
-#include "server/metadata/topic_rules.h"
+#include "server/metadata/state/protections.h"
 #include "wire/schema/topic_record.h"
 
 namespace muir::server {

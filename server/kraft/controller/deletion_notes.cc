@@ -5,8 +5,8 @@
 #include "server/kraft/controller/link_rules.h"
 #include "server/kraft/controller/retention_settings.h"
 #include "server/kraft/quorum/metadata_batch.h"
-#include "server/metadata/protections.h"
-#include "server/metadata/system_topics.h"
+#include "server/metadata/state/protections.h"
+#include "server/metadata/state/system_topics.h"
 
 namespace muir::server {
 namespace {

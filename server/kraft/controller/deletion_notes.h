@@ -2,8 +2,8 @@
 
 #include "server/kraft/controller/decide_context.h"
 #include "server/kraft/controller/record_batch.h"
-#include "server/metadata/deletions.h"
-#include "server/metadata/retention.h"
+#include "server/metadata/state/deletions.h"
+#include "server/metadata/state/retention.h"
 
 namespace muir::server {
 

@@ -7,7 +7,7 @@
 #include <fmt/ranges.h>
 
 #include "server/kraft/controller/replaced_replicas.h"
-#include "server/metadata/record_codec.h"
+#include "server/metadata/image/record_codec.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "server/kraft/controller/reported_logs.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "wire/base/bytes.h"
 

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "server/metadata/bucket_map.h"
-#include "server/metadata/partition_key.h"
-#include "server/metadata/topics_image.h"
+#include "server/metadata/image/bucket_map.h"
+#include "server/metadata/image/partition_key.h"
+#include "server/metadata/image/topics_image.h"
 
 namespace muir::server {
 

@@ -10,11 +10,11 @@
 #include "server/kraft/controller/link_edit.h"
 #include "server/kraft/controller/link_rules.h"
 #include "server/kraft/quorum/metadata_batch.h"
+#include "server/metadata/calls/link_json.h"
+#include "server/metadata/image/topic_rules.h"
 #include "server/metadata/links/link_configs.h"
-#include "server/metadata/links/link_json.h"
-#include "server/metadata/protections.h"
-#include "server/metadata/system_topics.h"
-#include "server/metadata/topic_rules.h"
+#include "server/metadata/state/protections.h"
+#include "server/metadata/state/system_topics.h"
 #include "wire/schema/producer_ids_record.h"
 
 namespace muir::server {

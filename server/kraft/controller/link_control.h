@@ -2,7 +2,7 @@
 
 #include "server/kraft/controller/decide_context.h"
 #include "server/kraft/controller/decision.h"
-#include "server/metadata/links/link_call.h"
+#include "server/metadata/calls/link_call.h"
 
 namespace muir::server {
 

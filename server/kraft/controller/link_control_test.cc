@@ -4,8 +4,8 @@
 
 #include "server/kraft/controller/controller_testing.h"
 #include "server/kraft/controller/link_edit.h"
+#include "server/metadata/calls/link_json.h"
 #include "server/metadata/links/link_configs.h"
-#include "server/metadata/links/link_json.h"
 
 namespace muir::server {
 namespace {

@@ -3,8 +3,8 @@
 #include <cstddef>
 
 #include "server/kraft/controller/decide_context.h"
+#include "server/metadata/calls/link_error.h"
 #include "server/metadata/links/link_change.h"
-#include "server/metadata/links/link_error.h"
 
 namespace muir::server {
 

@@ -1,4 +1,4 @@
-#include "server/metadata/mutation_quota.h"
+#include "server/metadata/image/mutation_quota.h"
 
 #include <string>
 #include <vector>

@@ -4,9 +4,9 @@
 #include <map>
 #include <optional>
 
-#include "server/metadata/metadata_version.h"
-#include "server/metadata/partition_key.h"
-#include "server/metadata/partition_registration.h"
+#include "server/metadata/image/metadata_version.h"
+#include "server/metadata/image/partition_key.h"
+#include "server/metadata/image/partition_registration.h"
 #include "wire/base/ids.h"
 #include "wire/base/uuid.h"
 #include "wire/schema/partition_change_record.h"

@@ -15,7 +15,7 @@
 #include "server/kraft/controller/record_batch.h"
 #include "server/kraft/controller/retention_settings.h"
 #include "server/kraft/controller/unclean_election.h"
-#include "server/metadata/protections.h"
+#include "server/metadata/state/protections.h"
 
 namespace muir::server {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <string_view>
 
-#include "server/metadata/config_resource.h"
+#include "server/metadata/image/config_resource.h"
 
 namespace muir::server {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "server/metadata/replicas.h"
+#include "server/metadata/image/replicas.h"
 #include "wire/base/ids.h"
 
 namespace muir::server {

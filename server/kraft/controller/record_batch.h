@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "server/errors/api_error.h"
-#include "server/metadata/record_codec.h"
+#include "server/metadata/image/record_codec.h"
 #include "wire/base/bytes.h"
 #include "wire/codec/message.h"
 

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "server/metadata/bucket_map.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/bucket_map.h"
+#include "server/metadata/image/metadata_image.h"
 
 namespace muir::server {
 

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "server/kraft/controller/log_ends.h"
-#include "server/metadata/log_report.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/log_report.h"
+#include "server/metadata/image/metadata_image.h"
 #include "wire/base/clock.h"
 
 namespace muir::server {

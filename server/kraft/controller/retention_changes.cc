@@ -7,7 +7,7 @@
 #include "server/kraft/controller/deletion_notes.h"
 #include "server/kraft/controller/link_rules.h"
 #include "server/kraft/quorum/metadata_batch.h"
-#include "server/metadata/protections.h"
+#include "server/metadata/state/protections.h"
 #include "wire/base/java_integer.h"
 
 namespace muir::server {

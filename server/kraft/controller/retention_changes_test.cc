@@ -5,9 +5,9 @@
 
 #include "server/config/broker_config.h"
 #include "server/kraft/controller/controller_testing.h"
-#include "server/metadata/deletions.h"
 #include "server/metadata/links/deletion_calls.h"
-#include "server/metadata/protections.h"
+#include "server/metadata/state/deletions.h"
+#include "server/metadata/state/protections.h"
 
 namespace muir::server {
 namespace {

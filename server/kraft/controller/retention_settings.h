@@ -4,7 +4,7 @@
 #include <set>
 
 #include "server/kraft/controller/alter_config_resource.h"
-#include "server/metadata/retention.h"
+#include "server/metadata/state/retention.h"
 
 namespace muir::server {
 

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "server/metadata/links/link_configs.h"
-#include "server/metadata/system_topics.h"
+#include "server/metadata/state/system_topics.h"
 
 namespace muir::server {
 namespace {

@@ -5,7 +5,7 @@
 #include <unordered_set>
 #include <utility>
 
-#include "server/metadata/delegation_tokens_image.h"
+#include "server/metadata/image/delegation_tokens_image.h"
 #include "wire/base/bytes.h"
 
 namespace muir::server {

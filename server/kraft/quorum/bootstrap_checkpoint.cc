@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "server/kraft/quorum/snapshot_file.h"
-#include "server/metadata/record_codec.h"
+#include "server/metadata/image/record_codec.h"
 #include "storage/disk/atomic_file.h"
 #include "wire/base/check.h"
 #include "wire/schema/feature_level_record.h"

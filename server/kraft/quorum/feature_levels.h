@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "server/metadata/metadata_version.h"
+#include "server/metadata/image/metadata_version.h"
 #include "wire/base/result.h"
 
 namespace muir::server {

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "server/kraft/quorum/quorum_core.h"
-#include "server/metadata/metadata_listener.h"
+#include "server/metadata/publishing/metadata_listener.h"
 
 namespace muir::server {
 

@@ -5,7 +5,7 @@
 
 #include "server/kraft/quorum/metadata_batch.h"
 #include "server/kraft/quorum/stored_metadata.h"
-#include "server/metadata/record_codec.h"
+#include "server/metadata/image/record_codec.h"
 #include "storage/raft/quorum_state.h"
 #include "wire/schema/producer_ids_record.h"
 

@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "server/config/files/config_text.h"
-#include "server/metadata/record_codec.h"
+#include "server/metadata/image/record_codec.h"
 #include "wire/base/check.h"
 #include "wire/base/java_integer.h"
 #include "wire/codec/base64.h"

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "server/kraft/quorum/metadata_quorum.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 
 namespace muir::server {
 

@@ -2,7 +2,7 @@
 
 #include "server/kraft/quorum/metadata_batch.h"
 #include "server/kraft/quorum/unsupported_metadata.h"
-#include "server/metadata/metadata_loader.h"
+#include "server/metadata/publishing/metadata_loader.h"
 #include "storage/raft/log_position.h"
 
 namespace muir::server {

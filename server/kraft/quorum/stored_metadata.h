@@ -4,7 +4,7 @@
 #include <string>
 
 #include "server/kraft/quorum/metadata_log.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 
 namespace muir::server {
 

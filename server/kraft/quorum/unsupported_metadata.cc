@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "server/metadata/record_codec.h"
-#include "server/metadata/supported_features.h"
+#include "server/metadata/image/record_codec.h"
+#include "server/metadata/image/supported_features.h"
 #include "wire/schema/feature_level_record.h"
 
 namespace muir::server {

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "server/metadata/metadata_version.h"
+#include "server/metadata/image/metadata_version.h"
 #include "wire/base/bytes.h"
 
 // Finds metadata that only a newer release can apply.  The results are messages for the operator, with the remedy.

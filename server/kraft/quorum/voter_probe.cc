@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "server/kraft/quorum/quorum_messages.h"
-#include "server/metadata/metadata_version.h"
+#include "server/metadata/image/metadata_version.h"
 #include "server/transport/node_client.h"
 #include "wire/schema/api_versions_request.h"
 #include "wire/schema/api_versions_response.h"

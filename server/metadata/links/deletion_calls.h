@@ -5,8 +5,8 @@
 #include <set>
 #include <vector>
 
-#include "server/metadata/links/link_call.h"
-#include "server/metadata/links/link_json.h"
+#include "server/metadata/calls/link_call.h"
+#include "server/metadata/calls/link_json.h"
 
 namespace muir::server {
 
@@ -113,7 +113,7 @@ struct DeletionChange {
   bool is_commit = false;
   std::map<std::string, bool> protections;  // False removes a pattern.
   bool is_of_tenant = false;
-  std::int32_t broker = -1;  // It reports the defaults of its file: see server/metadata/retention.h.
+  std::int32_t broker = -1;  // It reports the defaults of its file: see server/metadata/state/retention.h.
   std::map<std::string, std::string> file_defaults;
 };
 BOOST_DESCRIBE_STRUCT(DeletionChange, (),

@@ -1,13 +1,13 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "server/metadata/calls/link_call.h"
+#include "server/metadata/calls/link_json.h"
 #include "server/metadata/links/deletion_calls.h"
-#include "server/metadata/links/link_call.h"
 #include "server/metadata/links/link_change.h"
 #include "server/metadata/links/link_configs.h"
-#include "server/metadata/links/link_json.h"
 #include "server/metadata/links/link_messages.h"
-#include "server/metadata/protections.h"
+#include "server/metadata/state/protections.h"
 
 namespace muir::server {
 namespace {

@@ -1,4 +1,4 @@
-#include "server/metadata/links/link_call.h"
+#include "server/metadata/calls/link_call.h"
 
 #include <gmock/gmock.h>
 

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "server/config/files/config_text.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "wire/base/java_integer.h"
 #include "wire/base/text.h"
 

@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <string_view>
 
-#include "server/metadata/config_resource.h"
+#include "server/metadata/image/config_resource.h"
 #include "server/metadata/links/link_record.h"
 
 // The settings that store links in the metadata log.  Only the controller writes them.

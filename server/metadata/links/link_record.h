@@ -10,8 +10,8 @@
 #include <boost/describe.hpp>
 
 #include "server/config/files/config_error.h"
-#include "server/metadata/link_resources.h"
-#include "server/metadata/links/link_error.h"
+#include "server/metadata/calls/link_error.h"
+#include "server/metadata/state/link_resources.h"
 #include "wire/base/uuid.h"
 
 // Links as the metadata of their destination has them (docs/internals/formats/links.md).

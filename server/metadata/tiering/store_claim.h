@@ -3,7 +3,7 @@
 #include <string>
 
 #include "server/config/tiering/tiered_store.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/metadata/tiering/state_entries.h"
 
 namespace muir::server {

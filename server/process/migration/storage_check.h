@@ -4,7 +4,7 @@
 #include <string>
 
 #include "server/config/broker_config.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/process/migration/findings.h"
 #include "storage/raft/voter_set.h"
 

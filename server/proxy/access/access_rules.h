@@ -1,7 +1,7 @@
 #pragma once
 
 #include "server/config/files/config_error.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/tenancy/tenant/tenant_settings.h"
 
 namespace muir::server {

@@ -4,8 +4,8 @@
 
 #include "server/config/connection_resource.h"
 #include "server/config/tenant_resource.h"
-#include "server/metadata/config_resource.h"
-#include "server/metadata/links/link_call.h"
+#include "server/metadata/calls/link_call.h"
+#include "server/metadata/image/config_resource.h"
 #include "server/proxy/access/api_check.h"
 #include "server/proxy/access/special_checks.h"
 #include "server/proxy/access/topic_rule_check.h"

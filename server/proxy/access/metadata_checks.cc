@@ -2,7 +2,7 @@
 #include <limits>
 #include <vector>
 
-#include "server/metadata/internal_topics.h"
+#include "server/metadata/state/internal_topics.h"
 #include "server/proxy/access/api_check.h"
 #include "server/proxy/access/new_topics.h"
 #include "server/proxy/access/special_checks.h"

@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/proxy/access/api_rules.h"
 #include "server/proxy/access/cluster_memory.h"
 #include "server/request/api_table.h"

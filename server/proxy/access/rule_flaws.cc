@@ -8,7 +8,7 @@
 
 #include "auth/acl/network.h"
 #include "server/config/files/config_text.h"
-#include "server/metadata/topic_rules.h"
+#include "server/metadata/image/topic_rules.h"
 #include "server/proxy/access/acl_rule.h"
 #include "server/proxy/access/rule_words.h"
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "server/config/broker_config.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/tenancy/tenant/tenant_settings.h"
 
 namespace muir::server {

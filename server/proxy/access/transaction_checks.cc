@@ -1,7 +1,7 @@
 #include <set>
 #include <vector>
 
-#include "server/metadata/internal_topics.h"
+#include "server/metadata/state/internal_topics.h"
 #include "server/proxy/access/api_check.h"
 #include "server/proxy/access/retired_transactions.h"
 #include "server/proxy/access/special_checks.h"

@@ -6,7 +6,7 @@
 
 #include "server/config/keys/key_table.h"
 #include "server/config/topics/topic_values.h"
-#include "server/metadata/config_resource.h"
+#include "server/metadata/image/config_resource.h"
 #include "server/tenancy/tenant/topic_rules.h"
 #include "wire/codec/errc.h"
 #include "wire/schema/add_offsets_to_txn_request.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/metadata/links/link_json.h"
+#include "server/metadata/calls/link_json.h"
 #include "server/proxy/listener_link.h"
 #include "server/runtime/log.h"
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "server/metadata/links/link_call.h"
+#include "server/metadata/calls/link_call.h"
 #include "server/proxy/proxy_services.h"
 
 namespace muir::server {

@@ -6,7 +6,7 @@
 
 #include "server/client/connection/cluster_layout.h"
 #include "server/config/files/config_text.h"
-#include "server/metadata/config_resource.h"
+#include "server/metadata/image/config_resource.h"
 #include "server/proxy/access/retired_transactions.h"
 #include "server/tenancy/tenant/tenant_settings.h"
 #include "wire/schema/alter_configs_request.h"

@@ -4,7 +4,7 @@
 #include <functional>
 #include <optional>
 
-#include "server/metadata/topic_name.h"
+#include "server/metadata/image/topic_name.h"
 #include "wire/base/ids.h"
 #include "wire/base/uuid.h"
 

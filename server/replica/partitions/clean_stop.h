@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/replica/partitions/log_manager.h"
 
 namespace muir::server {

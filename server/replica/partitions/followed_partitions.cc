@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "server/metadata/replicas.h"
+#include "server/metadata/image/replicas.h"
 #include "server/runtime/log.h"
 #include "server/runtime/troubles.h"
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <atomic>
 
-#include "server/metadata/metadata_image.h"
-#include "server/metadata/supported_features.h"
+#include "server/metadata/image/metadata_image.h"
+#include "server/metadata/image/supported_features.h"
 #include "server/transport/node_address.h"
 #include "storage/replication/registration.h"
 #include "wire/base/locked_pointer.h"

@@ -1,6 +1,6 @@
 #include "server/replica/partitions/isr_withdrawals.h"
 
-#include "server/metadata/log_report.h"
+#include "server/metadata/image/log_report.h"
 #include "server/replica/partitions/future_replica.h"
 #include "server/runtime/log.h"
 

@@ -4,7 +4,7 @@
 #include <functional>
 #include <set>
 
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/replica/partitions/hosted_replicas.h"
 #include "server/replica/partitions/log_manager.h"
 #include "server/replica/partitions/periodic.h"

@@ -2,8 +2,8 @@
 
 #include <functional>
 
-#include "server/metadata/deletions.h"
 #include "server/metadata/links/deletion_calls.h"
+#include "server/metadata/state/deletions.h"
 #include "server/replica/partitions/hosted_replicas.h"
 #include "storage/log/recovery/kept_logs.h"
 

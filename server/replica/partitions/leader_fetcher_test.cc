@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "server/metadata/metadata_changes.h"
+#include "server/metadata/image/metadata_changes.h"
 #include "server/replica/partitions/other_replicas.h"
 #include "server/replica/partitions/partitions_testing.h"
 #include "server/transport/fake_node_testing.h"

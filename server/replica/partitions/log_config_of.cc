@@ -1,6 +1,6 @@
 #include "server/replica/partitions/log_config_of.h"
 
-#include "server/metadata/system_topics.h"
+#include "server/metadata/state/system_topics.h"
 
 namespace muir::server {
 namespace {

@@ -2,7 +2,7 @@
 
 #include "server/config/broker_config.h"
 #include "server/config/topics/topic_config.h"
-#include "server/metadata/topic_name.h"
+#include "server/metadata/image/topic_name.h"
 #include "storage/log/files/log_config.h"
 
 namespace muir::server {

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "server/metadata/record_codec.h"
+#include "server/metadata/image/record_codec.h"
 #include "server/replica/partitions/clean_stop.h"
 #include "server/replica/partitions/partitions_testing.h"
 #include "storage/log/files/clean_shutdown_file.h"

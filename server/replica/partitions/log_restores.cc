@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/metadata/deletions.h"
+#include "server/metadata/state/deletions.h"
 #include "server/runtime/log.h"
 #include "server/runtime/shard.h"
 

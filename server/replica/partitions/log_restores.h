@@ -6,7 +6,7 @@
 #include <optional>
 #include <unordered_map>
 
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/replica/partitions/replica_change.h"
 #include "storage/log/files/append_queue.h"
 #include "wire/base/task_group.h"

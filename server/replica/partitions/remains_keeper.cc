@@ -4,8 +4,8 @@
 #include <deque>
 #include <vector>
 
-#include "server/metadata/deletions.h"
-#include "server/metadata/protections.h"
+#include "server/metadata/state/deletions.h"
+#include "server/metadata/state/protections.h"
 #include "server/replica/partitions/returned_replicas.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "server/config/broker_config.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/replica/partitions/kept_log_survey.h"
 #include "server/replica/partitions/log_manager.h"
 #include "server/replica/partitions/partition.h"

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "server/metadata/deletions.h"
-#include "server/metadata/partition_registration.h"
+#include "server/metadata/image/partition_registration.h"
+#include "server/metadata/state/deletions.h"
 #include "server/replica/partitions/hosted_replicas.h"
 #include "server/replica/partitions/log_manager.h"
 #include "storage/replication/registration.h"

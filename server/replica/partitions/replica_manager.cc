@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <set>
 
-#include "server/metadata/changed_partitions.h"
+#include "server/metadata/image/changed_partitions.h"
 #include "server/metadata/links/link_record.h"
-#include "server/metadata/system_topics.h"
+#include "server/metadata/state/system_topics.h"
 #include "server/replica/partitions/follower_fetchers.h"
 #include "server/replica/partitions/log_cleaner.h"
 #include "server/replica/partitions/log_config_of.h"

@@ -9,9 +9,9 @@
 
 #include "server/config/broker_config.h"
 #include "server/config/topics/topic_config.h"
-#include "server/metadata/metadata_changes.h"
-#include "server/metadata/metadata_image.h"
-#include "server/metadata/metadata_subscriber.h"
+#include "server/metadata/image/metadata_changes.h"
+#include "server/metadata/image/metadata_image.h"
+#include "server/metadata/publishing/metadata_subscriber.h"
 #include "server/replica/partitions/hosted_replicas.h"
 #include "server/replica/partitions/image_liveness.h"
 #include "server/replica/partitions/isr_withdrawals.h"

@@ -1,6 +1,6 @@
 #include "server/replica/partitions/returned_replicas.h"
 
-#include "server/metadata/metadata_changes.h"
+#include "server/metadata/image/metadata_changes.h"
 #include "server/replica/partitions/partition.h"
 #include "server/runtime/log.h"
 

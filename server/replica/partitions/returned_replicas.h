@@ -1,6 +1,6 @@
 #pragma once
 
-#include "server/metadata/deletions.h"
+#include "server/metadata/state/deletions.h"
 #include "server/replica/partitions/hosted_replicas.h"
 
 namespace muir::server {

@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "server/metadata/partition_key.h"
-#include "server/metadata/topic_name.h"
+#include "server/metadata/image/partition_key.h"
+#include "server/metadata/image/topic_name.h"
 
 namespace muir::server {
 

@@ -10,7 +10,7 @@
 #include "auth/sasl/plain_exchange.h"
 #include "auth/sasl/scram_exchange.h"
 #include "server/config/keys/old_settings.h"
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/request/client_proof.h"
 #include "server/request/login/issuer_keys.h"
 #include "server/request/login/plain_verification.h"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "auth/sasl/made_up_credential.h"
-#include "server/metadata/metadata_cache.h"
+#include "server/metadata/publishing/metadata_cache.h"
 #include "server/request/client_proof.h"
 #include "server/request/login/sasl_session.h"
 #include "server/request/login/tenant_logins.h"

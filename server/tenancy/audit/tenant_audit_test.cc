@@ -4,7 +4,7 @@
 
 #include <gmock/gmock.h>
 
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/tenancy/audit/audit_log.h"
 #include "server/tenancy/audit/tenant_audit_files.h"
 #include "server/tenancy/tenant/tenant.h"

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/tenancy/tenant/tenant_cache.h"
 
 namespace muir::server {

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/metadata/metadata_publisher.h"
+#include "server/metadata/publishing/metadata_publisher.h"
 #include "server/runtime/shard.h"
 #include "server/tenancy/quota/client_throttle.h"
 #include "server/tenancy/quota/ip_quotas.h"

@@ -7,7 +7,7 @@
 #include <set>
 #include <string>
 
-#include "server/metadata/client_quotas_image.h"
+#include "server/metadata/image/client_quotas_image.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/timer_wheel.h"
 #include "server/tenancy/quota/ip_connection_rates.h"

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include "server/metadata/metadata_changes.h"
+#include "server/metadata/image/metadata_changes.h"
 #include "server/runtime/host_lookup.h"
 #include "server/runtime/host_resolver.h"
 #include "server/runtime/shard.h"

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "server/config/encryption_settings.h"
-#include "server/metadata/supported_features.h"
+#include "server/metadata/image/supported_features.h"
 
 namespace muir::server {
 

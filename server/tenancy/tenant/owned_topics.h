@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 
 // Finds what a tenant has in the cluster's metadata.  The results point into the image.
 namespace muir::server {

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 
 namespace muir::server {
 namespace {

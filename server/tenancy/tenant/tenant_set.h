@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/metadata/bucket_map.h"
+#include "server/metadata/image/bucket_map.h"
 #include "server/tenancy/tenant/tenant.h"
 
 namespace muir::server {

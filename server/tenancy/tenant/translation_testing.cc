@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/tenancy/tenant/member_metadata.h"
 #include "server/tenancy/tenant/translation.h"
 #include "server/tenancy/tenant/translation_state.h"

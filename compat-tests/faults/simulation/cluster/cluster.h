@@ -8,7 +8,7 @@
 
 #include "compat-tests/faults/simulation/cluster/link_proxy.h"
 #include "compat-tests/faults/simulation/cluster/node.h"
-#include "server/metadata/metadata_image.h"
+#include "server/metadata/image/metadata_image.h"
 #include "storage/raft/voter_set.h"
 
 namespace muir::simulation {

@@ -2,8 +2,8 @@
 #include <fmt/format.h>
 
 #include "compat-tests/faults/simulation/faults/fault.h"
-#include "server/metadata/internal_topics.h"
 #include "server/metadata/links/link_record.h"
+#include "server/metadata/state/internal_topics.h"
 #include "wire/codec/java_string.h"
 
 namespace muir::simulation {

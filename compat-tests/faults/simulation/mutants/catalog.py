@@ -19,7 +19,7 @@ BROKEN_RULES: dict[str, Mutant] = {
         "proposal.isr.push_back({broker, {+MUTANT ? kAnyBrokerEpoch : +}epoch.value_or(kAnyBrokerEpoch)});"]},
     "truncates_nothing": {"storage/replication/truncation.cc": [
         "{+MUTANT ? local_end : +}std::min({leader.end_offset, local->end_offset, local_end}), true};"]},
-    "keeps_the_leader_epoch": {"server/metadata/partition_registration.cc": [
+    "keeps_the_leader_epoch": {"server/metadata/image/partition_registration.cc": [
         "next.leader_epoch = {+MUTANT ? leader_epoch : +}Epoch{leader_epoch.value + 1};"]},
     "forgets_its_vote": {"server/kraft/quorum/metadata_quorum.cc": [
         "{+if (MUTANT) co_return ok(); +}co_return co_await log_->persist(persist->election,"]},

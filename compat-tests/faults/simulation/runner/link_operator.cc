@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "compat-tests/faults/simulation/system/journal.h"
-#include "server/metadata/links/link_json.h"
+#include "server/metadata/calls/link_json.h"
 #include "server/metadata/links/link_messages.h"
 
 namespace muir::simulation {

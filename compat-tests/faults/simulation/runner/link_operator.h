@@ -5,7 +5,7 @@
 #include "compat-tests/faults/simulation/faults/schedule.h"
 #include "compat-tests/faults/simulation/runner/checked_cluster.h"
 #include "compat-tests/faults/simulation/workloads/workload.h"
-#include "server/metadata/links/link_call.h"
+#include "server/metadata/calls/link_call.h"
 #include "server/metadata/links/link_record.h"
 
 namespace muir::simulation {

@@ -6,7 +6,7 @@
 #include "compat-tests/faults/simulation/runner/link_operator.h"
 #include "compat-tests/faults/simulation/runner/stepped_application.h"
 #include "compat-tests/faults/simulation/system/journal.h"
-#include "server/metadata/links/link_json.h"
+#include "server/metadata/calls/link_json.h"
 #include "server/metadata/links/link_messages.h"
 
 namespace muir::simulation {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "compat-tests/faults/simulation/clients/cluster_client.h"
-#include "server/metadata/config_resource.h"
+#include "server/metadata/image/config_resource.h"
 
 namespace muir::simulation {
 

@@ -5,10 +5,10 @@
 #include <string_view>
 
 #include "server/config/broker_config.h"
-#include "server/metadata/links/link_call.h"
+#include "server/metadata/calls/link_call.h"
+#include "server/metadata/calls/link_json.h"
+#include "server/metadata/image/metadata_image.h"
 #include "server/metadata/links/link_change.h"
-#include "server/metadata/links/link_json.h"
-#include "server/metadata/metadata_image.h"
 #include "wire/base/task.h"
 
 namespace muir::server {

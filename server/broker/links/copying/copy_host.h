@@ -7,8 +7,8 @@
 #include "server/broker/links/context/adoption.h"
 #include "server/broker/links/context/wakeups.h"
 #include "server/broker/links/copying/copy_limits.h"
+#include "server/metadata/image/partition_key.h"
 #include "server/metadata/links/link_record.h"
-#include "server/metadata/partition_key.h"
 
 namespace muir::server {
 

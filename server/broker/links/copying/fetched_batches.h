@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "server/metadata/links/link_error.h"
+#include "server/metadata/calls/link_error.h"
 #include "server/metadata/links/written_ranges.h"
 #include "wire/base/bytes.h"
 #include "wire/base/ids.h"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "server/broker/links/context/link_context.h"
-#include "server/metadata/metadata_subscriber.h"
+#include "server/metadata/publishing/metadata_subscriber.h"
 #include "storage/log/files/append_queue.h"
 #include "wire/base/task_group.h"
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "server/metadata/links/link_error.h"
+#include "server/metadata/calls/link_error.h"
 #include "storage/log/compaction/cleaned_transactions.h"
 #include "wire/base/uuid.h"
 #include "wire/record/batch.h"

@@ -8,7 +8,7 @@
 #include "server/broker/tenants/tenant_store.h"
 #include "server/config/files/config_text.h"
 #include "server/config/keys/old_settings.h"
-#include "server/metadata/topic_rules.h"
+#include "server/metadata/image/topic_rules.h"
 #include "server/request/services.h"
 #include "server/tenancy/tenant/topic_id_cipher.h"
 

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "server/broker/links/source/cluster_survey.h"
-#include "server/metadata/partition_key.h"
+#include "server/metadata/image/partition_key.h"
 
 namespace muir::server {
 

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "server/metadata/links/link_call.h"
+#include "server/metadata/calls/link_call.h"
 #include "server/metadata/links/link_change.h"
 
 namespace muir::server {

@@ -8,8 +8,8 @@
 #include <boost/json/serialize.hpp>
 
 #include "server/broker/links/context/adoption.h"
+#include "server/metadata/calls/link_json.h"
 #include "server/metadata/links/link_change.h"
-#include "server/metadata/links/link_json.h"
 #include "server/metadata/links/link_messages.h"
 
 namespace muir::server {

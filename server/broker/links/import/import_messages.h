@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "server/coordinator/machine/effects.h"
-#include "server/metadata/links/link_json.h"
+#include "server/metadata/calls/link_json.h"
 #include "server/metadata/links/link_messages.h"
 
 // The calls of a link's driver to the leaders of partitions (docs/internals/formats/links.md).

@@ -4,7 +4,7 @@
 
 #include "server/broker/links/import/import_calls.h"
 #include "server/coordinator/share_state/share_state_command.h"
-#include "server/metadata/internal_topics.h"
+#include "server/metadata/state/internal_topics.h"
 #include "server/runtime/shard.h"
 
 namespace muir::server {

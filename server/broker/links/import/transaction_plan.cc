@@ -4,7 +4,7 @@
 
 #include "server/coordinator/transaction/transaction_machine.h"
 #include "server/coordinator/transaction/transaction_record.h"
-#include "server/metadata/internal_topics.h"
+#include "server/metadata/state/internal_topics.h"
 
 namespace muir::server {
 namespace {

@@ -6,7 +6,7 @@
 #include "server/broker/links/mirror/source_settings.h"
 #include "server/broker/tenants/tenant_store.h"
 #include "server/config/tenant_resource.h"
-#include "server/metadata/internal_topics.h"
+#include "server/metadata/state/internal_topics.h"
 
 namespace muir::server {
 namespace {

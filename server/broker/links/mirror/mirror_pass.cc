@@ -6,7 +6,7 @@
 
 #include "server/broker/links/context/adoption.h"
 #include "server/broker/links/source/source_losses.h"
-#include "server/metadata/dynamic_broker_config.h"
+#include "server/metadata/publishing/dynamic_broker_config.h"
 
 namespace muir::server {
 

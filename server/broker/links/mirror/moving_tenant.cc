@@ -10,9 +10,9 @@
 #include "server/broker/tenants/tenant_store.h"
 #include "server/config/files/config_text.h"
 #include "server/config/keys/client_keys.h"
-#include "server/metadata/internal_topics.h"
+#include "server/metadata/image/record_frame.h"
 #include "server/metadata/links/link_configs.h"
-#include "server/metadata/record_frame.h"
+#include "server/metadata/state/internal_topics.h"
 #include "server/runtime/log.h"
 #include "wire/schema/access_control_entry_record.h"
 

@@ -4,7 +4,7 @@
 
 #include "server/broker/links/mirror/item_mirror.h"
 #include "server/broker/links/mirror/moving_tenant.h"
-#include "server/metadata/config_resource.h"
+#include "server/metadata/image/config_resource.h"
 #include "server/runtime/log.h"
 #include "wire/schema/incremental_alter_configs_request.h"
 #include "wire/schema/incremental_alter_configs_response.h"

@@ -7,7 +7,7 @@
 
 #include <boost/describe.hpp>
 
-#include "server/metadata/links/link_error.h"
+#include "server/metadata/calls/link_error.h"
 #include "wire/base/task.h"
 
 namespace muir::server {

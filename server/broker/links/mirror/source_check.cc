@@ -12,7 +12,7 @@
 #include "server/broker/links/mirror/source_settings.h"
 #include "server/config/files/config_text.h"
 #include "server/config/keys/client_keys.h"
-#include "server/metadata/links/link_json.h"
+#include "server/metadata/calls/link_json.h"
 #include "wire/base/java_integer.h"
 #include "wire/base/task_group.h"
 #include "wire/schema/api_versions_request.h"

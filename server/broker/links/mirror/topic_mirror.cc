@@ -7,7 +7,7 @@
 
 #include "server/config/keys/client_keys.h"
 #include "server/config/keys/key_table.h"
-#include "server/metadata/topic_rules.h"
+#include "server/metadata/image/topic_rules.h"
 #include "server/tenancy/tenant/setting_changes.h"
 #include "wire/base/java_integer.h"
 

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "server/metadata/partition_key.h"
+#include "server/metadata/image/partition_key.h"
 #include "wire/base/task_group.h"
 
 namespace muir::server {

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "server/config/broker_config.h"
-#include "server/metadata/links/link_error.h"
+#include "server/metadata/calls/link_error.h"
 
 namespace muir::server {
 

@@ -8,7 +8,7 @@
 #include "server/broker/links/context/link_context.h"
 #include "server/broker/tenants/tenant_store.h"
 #include "server/metadata/links/link_configs.h"
-#include "server/metadata/system_topics.h"
+#include "server/metadata/state/system_topics.h"
 #include "server/tenancy/tenant/topic_id_cipher.h"
 
 namespace muir::server {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "server/config/files/config_error.h"
-#include "server/metadata/links/link_error.h"
+#include "server/metadata/calls/link_error.h"
 #include "server/transport/node_address.h"
 
 namespace re2 {

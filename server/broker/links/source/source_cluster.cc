@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "server/metadata/links/link_json.h"
+#include "server/metadata/calls/link_json.h"
 #include "server/transport/client_tls.h"
 #include "server/transport/tokens/token_login.h"
 #include "wire/base/task_group.h"

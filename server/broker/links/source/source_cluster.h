@@ -12,7 +12,7 @@
 #include "server/broker/client/cluster_client.h"
 #include "server/broker/links/source/link_settings.h"
 #include "server/broker/links/source/source_layout.h"
-#include "server/metadata/links/link_call.h"
+#include "server/metadata/calls/link_call.h"
 #include "server/metadata/links/link_record.h"
 
 namespace muir::server {

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "server/metadata/topic_rules.h"
+#include "server/metadata/image/topic_rules.h"
 
 namespace muir::server {
 namespace {

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "server/metadata/links/link_error.h"
+#include "server/metadata/calls/link_error.h"
 #include "server/transport/node_address.h"
 #include "wire/base/ids.h"
 #include "wire/base/uuid.h"

@@ -8,7 +8,7 @@
 #include "server/coordinator/group/group_record.h"
 #include "server/coordinator/machine/record_coding.h"
 #include "server/coordinator/transaction/transaction_record.h"
-#include "server/metadata/internal_topics.h"
+#include "server/metadata/state/internal_topics.h"
 #include "wire/schema/share_group_metadata_key.h"
 #include "wire/schema/share_group_metadata_value.h"
 #include "wire/schema/share_group_state_partition_metadata_key.h"

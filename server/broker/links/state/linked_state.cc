@@ -11,7 +11,7 @@
 #include "server/coordinator/group/group_record.h"
 #include "server/coordinator/machine/record_coding.h"
 #include "server/coordinator/transaction/transaction_record.h"
-#include "server/metadata/internal_topics.h"
+#include "server/metadata/state/internal_topics.h"
 #include "wire/schema/consumer_group_member_metadata_value.h"
 #include "wire/schema/share_group_member_metadata_value.h"
 #include "wire/schema/streams_group_member_metadata_value.h"

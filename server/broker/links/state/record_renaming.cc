@@ -6,7 +6,7 @@
 #include "server/broker/links/state/group_record_types.h"
 #include "server/coordinator/share_state/share_state_record.h"
 #include "server/coordinator/transaction/transaction_record.h"
-#include "server/metadata/internal_topics.h"
+#include "server/metadata/state/internal_topics.h"
 #include "server/tenancy/tenant/member_metadata.h"
 #include "server/tenancy/tenant/name_pattern.h"
 #include "server/tenancy/tenant/tenant.h"

@@ -8,7 +8,7 @@
 
 #include "server/broker/links/source/link_names.h"
 #include "server/broker/links/state/state_section.h"
-#include "server/metadata/links/link_error.h"
+#include "server/metadata/calls/link_error.h"
 #include "server/runtime/yield_to_loop.h"
 
 namespace muir::server {

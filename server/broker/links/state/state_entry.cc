@@ -1,7 +1,7 @@
 #include "server/broker/links/state/state_entry.h"
 
 #include "server/coordinator/share_state/share_state_command.h"
-#include "server/metadata/internal_topics.h"
+#include "server/metadata/state/internal_topics.h"
 #include "wire/codec/reader.h"
 
 namespace muir::server {

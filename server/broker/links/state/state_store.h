@@ -7,7 +7,7 @@
 #include "server/broker/links/context/link_context.h"
 #include "server/broker/links/state/link_documents.h"
 #include "server/broker/links/state/state_table.h"
-#include "server/metadata/partition_key.h"
+#include "server/metadata/image/partition_key.h"
 
 namespace muir::server {
 

@@ -1,0 +1,64 @@
+#include "server/metadata/calls/private_calls.h"
+
+#include "server/config/tenant_resource.h"
+#include "server/runtime/metrics/traffic_history.h"
+#include "server/runtime/troubles.h"
+
+namespace muir::server {
+
+PrivateCall find_private_call(PrivateCall::Carrier carrier, std::string_view key) {
+  using enum PrivateCall::Carrier;
+  using enum auth::Operation;
+  using Kind = PrivateCall::Kind;
+  constexpr bool kLogged = true;
+  static constexpr PrivateCall kCalls[] = {
+      {describe_broker, kTrafficKey, Kind::traffic, DESCRIBE_CONFIGS},
+      {describe_broker, kTroublesKey, Kind::troubles, DESCRIBE_CONFIGS},
+      {describe_topic, kTrafficKey, Kind::traffic, DESCRIBE_CONFIGS},
+      {alter_tenant, kDelegationKeys.front(), Kind::delegation, CLUSTER_ACTION},
+      {alter_tenant, "", Kind::tenant, ALTER},  // A broker accepts DESCRIBE for an @request that only reads.
+      {alter_link, "list", Kind::list, DESCRIBE_CONFIGS},
+      {alter_link, "status", Kind::status, DESCRIBE_CONFIGS},
+      {alter_link, "report", Kind::report, DESCRIBE_CONFIGS},
+      {alter_link, "create", Kind::setup, ALTER, kLogged},
+      {alter_link, "check", Kind::setup, ALTER, kLogged},
+      {alter_link, "reverse", Kind::setup, ALTER, kLogged},
+      {alter_link, "alter", Kind::command, ALTER, kLogged},
+      {alter_link, "pause", Kind::command, ALTER, kLogged},
+      {alter_link, "resume", Kind::command, ALTER, kLogged},
+      {alter_link, "switch", Kind::command, ALTER, kLogged},
+      {alter_link, "cancel", Kind::command, ALTER, kLogged},
+      {alter_link, "failover", Kind::command, ALTER, kLogged},
+      {alter_link, "drill", Kind::command, ALTER, kLogged},
+      {alter_link, "end-drill", Kind::command, ALTER, kLogged},
+      {alter_link, "source", Kind::source, ALTER, kLogged},
+      {alter_link, "reopen", Kind::source, ALTER, kLogged},
+      {alter_link, "hand-over", Kind::hand_over, ALTER, kLogged},
+      {alter_link, "delete", Kind::deletion, ALTER, kLogged},
+      {alter_link, "poll", Kind::poll, ALTER},
+      {alter_link, "salt", Kind::salt, ALTER},
+      {alter_link, "survey", Kind::survey, CLUSTER_ACTION},
+      {alter_link, "import.", Kind::import_step, CLUSTER_ACTION},
+      {alter_link, "driver.", Kind::driver, CLUSTER_ACTION},
+      {alter_link, "deleted", Kind::undo, DESCRIBE},  // These three need permissions on topics instead.
+      {alter_link, "undelete", Kind::undo, DELETE, kLogged},
+      {alter_link, "protected", Kind::undo, DESCRIBE},
+      {alter_link, "purge", Kind::undo, ALTER, kLogged},
+      {alter_link, "protect", Kind::undo, ALTER, kLogged},
+      {alter_link, "unprotect", Kind::undo, ALTER, kLogged},
+      {alter_link, "registry", Kind::registry, DESCRIBE},  // It needs permissions on subjects instead.
+      {alter_link, "registry.write", Kind::registry, CLUSTER_ACTION},
+      {alter_link, "undo.survey", Kind::kept_logs, CLUSTER_ACTION},
+      {alter_link, "undo.join", Kind::kept_logs, CLUSTER_ACTION},
+      {alter_link, "undo.read", Kind::kept_logs, CLUSTER_ACTION},
+      {alter_link, "undo.change", Kind::change, CLUSTER_ACTION},
+      {alter_link, "change", Kind::change, CLUSTER_ACTION},
+  };
+  for (const PrivateCall& one : kCalls) {
+    const bool is_prefix = one.key.empty() || one.key.ends_with('.');
+    if (one.carrier == carrier && (is_prefix ? key.starts_with(one.key) : key == one.key)) return one;
+  }
+  return {};
+}
+
+}  // namespace muir::server
