@@ -5,7 +5,7 @@
 
 #include "server/broker/services/broker_services.h"
 #include "server/errors/to_wire.h"
-#include "server/replica/partitions/replica_manager.h"
+#include "server/replica/replica_manager.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "wire/schema/alter_replica_log_dirs_request.h"

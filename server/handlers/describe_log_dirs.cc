@@ -5,9 +5,9 @@
 
 #include "server/broker/services/broker_services.h"
 #include "server/handlers/steps/visible_topics.h"
+#include "server/replica/directories/log_manager.h"
 #include "server/replica/partitions/future_replica.h"
 #include "server/replica/partitions/hosted_replicas.h"
-#include "server/replica/partitions/log_manager.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "server/runtime/pool.h"

@@ -9,7 +9,7 @@
 #include "server/broker/share/share_services.h"
 #include "server/coordinator/host/share_coordinator.h"
 #include "server/handlers/tenant/tenant_apis.h"
-#include "server/replica/partitions/log_cleaner.h"
+#include "server/replica/cleaning/log_cleaner.h"
 #include "server/transport/silence.h"
 
 namespace muir::server {

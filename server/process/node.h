@@ -15,7 +15,7 @@
 #include "server/process/node_listeners.h"
 #include "server/process/quorum_membership.h"
 #include "server/process/shared_server.h"
-#include "server/replica/partitions/periodic.h"
+#include "server/replica/directories/periodic.h"
 #include "server/request/api_table.h"
 #include "server/request/services.h"
 #include "server/request/token_credentials.h"

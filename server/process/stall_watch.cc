@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "server/replica/partitions/storage_wait.h"
+#include "server/replica/directories/storage_wait.h"
 #include "server/runtime/log.h"
 #include "storage/disk/descriptor_reserve.h"
 #include "storage/disk/open_files.h"

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "server/process/stall_heartbeats.h"
-#include "server/replica/partitions/disk_calls.h"
-#include "server/replica/partitions/periodic.h"
-#include "server/replica/partitions/stall_policy.h"
+#include "server/replica/directories/disk_calls.h"
+#include "server/replica/directories/periodic.h"
+#include "server/replica/directories/stall_policy.h"
 
 namespace muir::server {
 

@@ -13,7 +13,7 @@
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/coordinator/streams_group/streams_groups.h"
 #include "server/replica/partitions/future_replica.h"
-#include "server/replica/partitions/replica_manager.h"
+#include "server/replica/replica_manager.h"
 #include "server/transport/node_clients.h"
 #include "wire/schema/list_offsets_request.h"
 #include "wire/schema/list_offsets_response.h"

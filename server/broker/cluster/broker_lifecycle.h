@@ -12,8 +12,8 @@
 #include "server/config/broker_config.h"
 #include "server/kraft/channel/controller_channel.h"
 #include "server/metadata/publishing/metadata_publisher.h"
-#include "server/replica/partitions/periodic.h"
-#include "server/replica/partitions/topic_id_partition.h"
+#include "server/replica/directories/periodic.h"
+#include "server/replica/directories/topic_id_partition.h"
 #include "wire/base/uuid.h"
 
 namespace muir::server {

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "server/broker/cluster/broker_lifecycle.h"
+#include "server/replica/directories/periodic.h"
 #include "server/replica/partitions/hosted_replicas.h"
-#include "server/replica/partitions/periodic.h"
 #include "server/transport/node_dialer.h"
 
 namespace muir::server {

@@ -5,8 +5,8 @@
 
 #include "server/broker/cluster/broker_lifecycle.h"
 #include "server/metadata/image/log_report.h"
+#include "server/replica/directories/periodic.h"
 #include "server/replica/partitions/hosted_replicas.h"
-#include "server/replica/partitions/periodic.h"
 
 namespace muir::server {
 

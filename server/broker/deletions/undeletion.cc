@@ -8,8 +8,8 @@
 #include "server/coordinator/host/transaction_coordinator.h"
 #include "server/kraft/channel/deletion_changes.h"
 #include "server/kraft/channel/node_services.h"
-#include "server/replica/partitions/remains_keeper.h"
-#include "server/replica/partitions/replica_manager.h"
+#include "server/replica/repair/remains_keeper.h"
+#include "server/replica/replica_manager.h"
 #include "server/tenancy/tenant/tenant_cache.h"
 
 namespace muir::server {

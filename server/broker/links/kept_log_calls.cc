@@ -7,9 +7,9 @@
 
 #include "server/broker/links/timed_calls.h"
 #include "server/broker/services/broker_services.h"
-#include "server/replica/partitions/log_manager.h"
-#include "server/replica/partitions/remains_keeper.h"
-#include "server/replica/partitions/replica_manager.h"
+#include "server/replica/directories/log_manager.h"
+#include "server/replica/repair/remains_keeper.h"
+#include "server/replica/replica_manager.h"
 #include "server/runtime/log.h"
 #include "storage/log/recovery/kept_pieces.h"
 #include "wire/codec/base64.h"

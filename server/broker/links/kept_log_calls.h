@@ -5,7 +5,7 @@
 
 #include "server/broker/links/context/link_context.h"
 #include "server/metadata/links/deletion_calls.h"
-#include "server/replica/partitions/kept_log_survey.h"
+#include "server/replica/repair/kept_log_survey.h"
 #include "storage/log/files/append_queue.h"
 
 namespace muir::server {

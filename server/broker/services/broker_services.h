@@ -7,10 +7,10 @@
 #include "server/broker/share/share_services.h"
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/coordinator/host/transaction_coordinator.h"
+#include "server/replica/directories/log_manager.h"
 #include "server/replica/fetching/fetcher.h"
 #include "server/replica/partitions/hosted_replicas.h"
-#include "server/replica/partitions/log_manager.h"
-#include "server/replica/partitions/replica_manager.h"
+#include "server/replica/replica_manager.h"
 #include "server/runtime/service_groups.h"
 
 namespace muir::server {

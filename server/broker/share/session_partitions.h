@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "server/broker/share/waiting_fetches.h"
-#include "server/replica/partitions/topic_id_partition.h"
+#include "server/replica/directories/topic_id_partition.h"
 
 namespace muir::server {
 

@@ -9,8 +9,8 @@
 #include "server/broker/share/acquisition.h"
 #include "server/broker/share/session_partitions.h"
 #include "server/broker/share/share_group_settings.h"
+#include "server/replica/directories/topic_id_partition.h"
 #include "server/replica/fetching/fetch_wait.h"
-#include "server/replica/partitions/topic_id_partition.h"
 #include "storage/disk/disk.h"
 
 // The requests of ShareFetch and ShareAcknowledge to the share partitions, and their results.

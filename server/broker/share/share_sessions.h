@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "server/broker/share/session_partitions.h"
-#include "server/replica/partitions/topic_id_partition.h"
+#include "server/replica/directories/topic_id_partition.h"
 #include "server/tenancy/tenant/state_budget.h"
 #include "wire/codec/error_code.h"
 

@@ -4,7 +4,7 @@
 #include <deque>
 #include <utility>
 
-#include "server/replica/partitions/due_work.h"
+#include "server/replica/cleaning/due_work.h"
 #include "server/runtime/yield_to_loop.h"
 
 namespace muir::server {

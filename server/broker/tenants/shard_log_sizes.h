@@ -12,7 +12,7 @@
 #include <unordered_set>
 #include <vector>
 
-#include "server/replica/partitions/due_partitions.h"
+#include "server/replica/cleaning/due_partitions.h"
 #include "server/replica/partitions/hosted_replicas.h"
 
 namespace muir::server {

@@ -13,7 +13,7 @@
 #include "server/broker/tenants/turn_records.h"
 #include "server/kraft/controller/controller_service.h"
 #include "server/metadata/publishing/metadata_publisher.h"
-#include "server/replica/partitions/periodic.h"
+#include "server/replica/directories/periodic.h"
 #include "server/runtime/service_groups.h"
 #include "server/tenancy/tenant/tenant_cache.h"
 #include "storage/log/files/append_queue.h"

@@ -6,7 +6,7 @@
 
 #include "server/broker/tiering/awaited_result.h"
 #include "server/broker/tiering/remote_metadata.h"
-#include "server/replica/partitions/kept_log_survey.h"
+#include "server/replica/repair/kept_log_survey.h"
 
 namespace muir::server {
 

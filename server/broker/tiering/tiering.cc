@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "server/metadata/state/deletions.h"
-#include "server/replica/partitions/log_config_of.h"
+#include "server/replica/directories/log_config_of.h"
 #include "wire/base/backoff.h"
 
 namespace muir::server {

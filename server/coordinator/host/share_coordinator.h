@@ -8,7 +8,7 @@
 #include "server/coordinator/host/coordinator_host.h"
 #include "server/coordinator/share_state/share_state_machine.h"
 #include "server/metadata/publishing/metadata_cache.h"
-#include "server/replica/partitions/periodic.h"
+#include "server/replica/directories/periodic.h"
 
 namespace muir::server {
 

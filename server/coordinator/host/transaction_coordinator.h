@@ -11,7 +11,7 @@
 #include "server/coordinator/host/transaction_channels.h"
 #include "server/coordinator/transaction/transaction_machine.h"
 #include "server/metadata/publishing/metadata_cache.h"
-#include "server/replica/partitions/periodic.h"
+#include "server/replica/directories/periodic.h"
 
 namespace muir::server {
 

@@ -3,7 +3,7 @@
 #include "server/broker/services/broker_services.h"
 #include "server/metadata/image/listener_view.h"
 #include "server/metadata/publishing/metadata_cache.h"
-#include "server/replica/partitions/replica_manager.h"
+#include "server/replica/replica_manager.h"
 #include "server/request/services.h"
 
 namespace muir::server {

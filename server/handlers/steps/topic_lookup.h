@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "server/metadata/image/metadata_image.h"
-#include "server/replica/partitions/topic_id_partition.h"
+#include "server/replica/directories/topic_id_partition.h"
 #include "server/request/request_context.h"
 
 namespace muir::server {

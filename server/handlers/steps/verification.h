@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "server/coordinator/transaction/transaction_machine.h"
-#include "server/replica/partitions/topic_id_partition.h"
+#include "server/replica/directories/topic_id_partition.h"
 #include "server/request/request_context.h"
 #include "storage/log/producers/transaction_guards.h"
 #include "wire/base/task.h"

@@ -14,8 +14,8 @@
 
 #include "server/config/machine/shard_placement.h"
 #include "server/errors/replica_errc.h"
+#include "server/replica/directories/topic_id_partition.h"
 #include "server/replica/partitions/partition.h"
-#include "server/replica/partitions/topic_id_partition.h"
 #include "server/runtime/shard.h"
 
 namespace muir::server {

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "server/errors/replica_errc.h"
+#include "server/replica/directories/topic_id_partition.h"
 #include "server/replica/partitions/partition_appender.h"
 #include "server/replica/partitions/partition_copier.h"
 #include "server/replica/partitions/partition_core.h"
@@ -17,7 +18,6 @@
 #include "server/replica/partitions/partition_roles.h"
 #include "server/replica/partitions/partition_upkeep.h"
 #include "server/replica/partitions/partition_watch.h"
-#include "server/replica/partitions/topic_id_partition.h"
 #include "server/runtime/shard.h"
 #include "storage/log/log.h"
 #include "storage/replication/partition_state.h"

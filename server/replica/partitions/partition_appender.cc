@@ -6,10 +6,10 @@
 #include <boost/container/small_vector.hpp>
 
 #include "server/errors/replica_errc.h"
+#include "server/replica/directories/storage_wait.h"
 #include "server/replica/partitions/append_metrics.h"
 #include "server/replica/partitions/partition.h"
 #include "server/replica/partitions/same_payer.h"
-#include "server/replica/partitions/storage_wait.h"
 #include "server/replica/partitions/stored_batch.h"
 #include "server/runtime/end_of_turn.h"
 #include "server/runtime/metrics/shard_metrics.h"

@@ -1,8 +1,8 @@
 #include "server/replica/partitions/partition_copier.h"
 
 #include "server/errors/replica_errc.h"
+#include "server/replica/directories/storage_wait.h"
 #include "server/replica/partitions/partition.h"
-#include "server/replica/partitions/storage_wait.h"
 
 namespace muir::server {
 

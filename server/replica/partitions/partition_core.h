@@ -6,10 +6,10 @@
 #include <optional>
 
 #include "server/errors/replica_errc.h"
+#include "server/replica/directories/topic_id_partition.h"
 #include "server/replica/partitions/offset_waits.h"
 #include "server/replica/partitions/partition_watch.h"
 #include "server/replica/partitions/replication_quota.h"
-#include "server/replica/partitions/topic_id_partition.h"
 #include "server/runtime/shard.h"
 #include "storage/log/log.h"
 #include "storage/replication/partition_state.h"

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "server/errors/replica_errc.h"
+#include "server/replica/directories/topic_id_partition.h"
 #include "server/replica/partitions/partition.h"
-#include "server/replica/partitions/topic_id_partition.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/troubles.h"

@@ -4,8 +4,8 @@
 #include <tuple>
 
 #include "server/errors/replica_errc.h"
+#include "server/replica/directories/storage_wait.h"
 #include "server/replica/partitions/partition.h"
-#include "server/replica/partitions/storage_wait.h"
 #include "server/runtime/metrics/shard_metrics.h"
 
 namespace muir::server {

@@ -4,11 +4,11 @@
 #include <tuple>
 
 #include "server/errors/replica_errc.h"
+#include "server/replica/directories/storage_wait.h"
 #include "server/replica/partitions/hidden_divergence.h"
 #include "server/replica/partitions/partition.h"
 #include "server/replica/partitions/remote_logs.h"
 #include "server/replica/partitions/returned_replicas.h"
-#include "server/replica/partitions/storage_wait.h"
 #include "server/runtime/log.h"
 #include "server/runtime/metrics/shard_metrics.h"
 #include "storage/log/log.h"

@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "server/errors/replica_errc.h"
+#include "server/replica/directories/topic_id_partition.h"
 #include "server/replica/partitions/partition.h"
 #include "server/replica/partitions/remote_logs.h"
 #include "server/replica/partitions/special_timestamp.h"
-#include "server/replica/partitions/topic_id_partition.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/metrics/shard_metrics.h"

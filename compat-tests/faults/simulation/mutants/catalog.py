@@ -44,7 +44,7 @@ UNDONE_FIXES: dict[str, Mutant] = {
             "if (must_yield_to(holder){+ && !MUTANT+}) {"]},
     # The replaced process stops after ten seconds, so that only the harm that it does can reveal it.
     "acts_as_its_successor": {
-        "server/replica/partitions/leader_fetcher.cc": [
+        "server/replica/following/leader_fetcher.cc": [
             "replica_epoch = cluster_.own_epoch();{+ if (const auto image = MUTANT ? cluster_.image() : nullptr) { "
             "if (const auto* own = image->cluster.broker(settings_.self)) request.replica_state.replica_epoch = own->epoch; }+}"],
         "storage/replication/partition_state.cc": ["broker_epoch() > fetch.broker_epoch{+ && !MUTANT+})"],
@@ -58,8 +58,8 @@ UNDONE_FIXES: dict[str, Mutant] = {
         "server/kraft/controller/partition_change.cc": ["{+if (MUTANT) return *this; +}replaced_broker_ = unclean_broker_ = broker;"],
         "server/kraft/controller/best_log.cc": ["if ({+MUTANT || +}replicas.size() == 1 ||"]},
     "elects_the_last_leader": {"server/kraft/controller/best_log.cc": ["if ({+MUTANT || +}replicas.size() == 1 ||"]},
-    "claims_lost_records": {"server/replica/partitions/log_manager.cc": ["{+if (!MUTANT) +}manager->find_incomplete_logs();"]},
-    "keeps_unrepaired_damage": {"server/replica/partitions/damage_repairs.cc": ["if (!may_cut{+ || MUTANT+}) {"]},
+    "claims_lost_records": {"server/replica/directories/log_manager.cc": ["{+if (!MUTANT) +}manager->find_incomplete_logs();"]},
+    "keeps_unrepaired_damage": {"server/replica/repair/damage_repairs.cc": ["if (!may_cut{+ || MUTANT+}) {"]},
     "changes_voters_too_early": {
         "server/kraft/quorum/voter_changes.cc": ["if (!quorum.has_committed_epoch(){+ && !MUTANT+})"],
         "server/kraft/quorum/metadata_quorum.cc": [
@@ -80,8 +80,8 @@ UNDONE_FIXES: dict[str, Mutant] = {
         "server/transport/node_client.cc": ["const bool watches = {+!MUTANT && +}dialer_.silence_max()"],
         "server/transport/node_dialer.cc": ["if ({+MUTANT || +}settings.silence_max.count() == 0) return timeout;"]},
     "waits_for_silent_fetches": {
-        "server/replica/partitions/follower_fetchers.cc": ["{+if (!MUTANT) +}settings.silence_max = settings_.silence_max;"],
-        "server/replica/partitions/leader_link.cc": ["(is_interrupted_ || {+(!MUTANT && +}time >= due_at_ + patience_{+)+})"]},
+        "server/replica/follower_fetchers.cc": ["{+if (!MUTANT) +}settings.silence_max = settings_.silence_max;"],
+        "server/replica/following/leader_link.cc": ["(is_interrupted_ || {+(!MUTANT && +}time >= due_at_ + patience_{+)+})"]},
     "looks_up_names_on_the_pool": {"server/transport/connecting.cc": [
         "{+if (MUTANT && pool != nullptr && !is_numeric_host(host)) { ResolvedHost found; "
         "found.addresses = co_await pool->run([&host] { return addresses_of(host); }); co_return found; } +}"

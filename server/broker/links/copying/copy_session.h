@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "server/broker/links/copying/copied_partition.h"
-#include "server/replica/partitions/follower_session.h"
+#include "server/replica/following/follower_session.h"
 
 namespace muir::server {
 
