@@ -1,7 +1,7 @@
 #include "server/handlers/steps/broker_settings.h"
 #include "server/handlers/steps/forward_settings.h"
 #include "server/handlers/steps/old_setting_changes.h"
-#include "server/kraft/controller/alter_configs_screening.h"
+#include "server/kraft/controller/configs/alter_configs_screening.h"
 #include "server/request/serve.h"
 #include "wire/schema/alter_configs_request.h"
 #include "wire/schema/alter_configs_response.h"

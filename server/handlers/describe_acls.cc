@@ -3,7 +3,7 @@
 #include <tuple>
 
 #include "server/handlers/steps/acl_requests.h"
-#include "server/kraft/controller/acl_codes.h"
+#include "server/kraft/controller/security/acl_codes.h"
 #include "server/metadata/image/metadata_image.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"

@@ -4,7 +4,7 @@
 #include "server/handlers/steps/logger_levels.h"
 #include "server/handlers/steps/old_setting_changes.h"
 #include "server/handlers/steps/tenant_administration.h"
-#include "server/kraft/controller/alter_configs_screening.h"
+#include "server/kraft/controller/configs/alter_configs_screening.h"
 #include "server/request/serve.h"
 #include "wire/schema/incremental_alter_configs_request.h"
 #include "wire/schema/incremental_alter_configs_response.h"

@@ -8,7 +8,7 @@
 #include "server/config/container/container_settings.h"
 #include "server/config/container/variable_lines.h"
 #include "server/config/files/settings_file.h"
-#include "server/kraft/quorum/first_format.h"
+#include "server/kraft/quorum/format/first_format.h"
 
 namespace muir::server {
 

@@ -6,7 +6,7 @@
 
 #include "server/broker/cluster/registration_refusal.h"
 #include "server/kraft/channel/registration_fields.h"
-#include "server/kraft/quorum/bootstrap_checkpoint.h"
+#include "server/kraft/quorum/format/bootstrap_checkpoint.h"
 #include "server/metadata/image/registration_fields.h"
 #include "server/metadata/image/supported_features.h"
 #include "server/metadata/links/link_record.h"

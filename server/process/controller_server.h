@@ -4,7 +4,7 @@
 
 #include "server/config/keys/endpoint.h"
 #include "server/kraft/channel/controller_channel.h"
-#include "server/kraft/controller/broker_config_schema.h"
+#include "server/kraft/controller/configs/broker_config_schema.h"
 #include "server/kraft/controller/controller.h"
 #include "server/kraft/controller/controller_service.h"
 #include "server/process/id_holder.h"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "server/kraft/controller/log_ends.h"
+#include "server/kraft/controller/state/log_ends.h"
 #include "server/metadata/image/metadata_image.h"
 #include "wire/base/task.h"
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "server/config/listeners/sasl_oauth.h"
+#include "server/kraft/quorum/log/stored_metadata.h"
 #include "server/kraft/quorum/metadata_quorum.h"
-#include "server/kraft/quorum/stored_metadata.h"
 #include "server/metadata/image/record_codec.h"
 #include "server/process/inter_node_security.h"
 #include "storage/disk/dry_run_disk.h"

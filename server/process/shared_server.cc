@@ -7,12 +7,12 @@
 #include <fmt/format.h>
 
 #include "server/broker/cluster/registration_refusal.h"
-#include "server/kraft/quorum/bootstrap_checkpoint.h"
-#include "server/kraft/quorum/log_inspection.h"
-#include "server/kraft/quorum/quorum_messages.h"
+#include "server/kraft/quorum/format/bootstrap_checkpoint.h"
+#include "server/kraft/quorum/log/log_inspection.h"
+#include "server/kraft/quorum/log/unsupported_metadata.h"
+#include "server/kraft/quorum/network/quorum_messages.h"
+#include "server/kraft/quorum/network/voter_probe.h"
 #include "server/kraft/quorum/role_log.h"
-#include "server/kraft/quorum/unsupported_metadata.h"
-#include "server/kraft/quorum/voter_probe.h"
 #include "server/metadata/image/errc.h"
 #include "server/metadata/publishing/dynamic_broker_config.h"
 #include "server/process/authorizer_of.h"

@@ -11,8 +11,8 @@
 #include "server/config/listeners/sasl_strimzi.h"
 #include "server/config/protection.h"
 #include "server/config/tiering/tiered_store.h"
-#include "server/kraft/quorum/stored_metadata.h"
-#include "server/kraft/quorum/unsupported_metadata.h"
+#include "server/kraft/quorum/log/stored_metadata.h"
+#include "server/kraft/quorum/log/unsupported_metadata.h"
 #include "server/net/listener_tls.h"
 
 namespace muir::server {

@@ -6,7 +6,7 @@
 
 #include "server/config/broker_config.h"
 #include "server/config/files/config_error.h"
-#include "server/kraft/quorum/metadata_log.h"
+#include "server/kraft/quorum/log/metadata_log.h"
 #include "server/kraft/quorum/metadata_quorum.h"
 #include "server/metadata/image/metadata_image.h"
 #include "storage/disk/disk.h"

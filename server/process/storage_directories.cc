@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "server/kraft/quorum/first_format.h"
+#include "server/kraft/quorum/format/first_format.h"
 #include "server/runtime/log.h"
 #include "storage/log/files/meta_properties.h"
 

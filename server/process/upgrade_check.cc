@@ -14,7 +14,7 @@
 #include "server/broker/tenants/tenant_change.h"
 #include "server/config/listeners/sasl_kerberos.h"
 #include "server/config/tiering/tiered_store.h"
-#include "server/kraft/quorum/credential_files.h"
+#include "server/kraft/quorum/format/credential_files.h"
 #include "server/metadata/tiering/store_claim.h"
 #include "server/net/listener_tls.h"
 #include "server/net/listening_socket.h"

@@ -6,7 +6,7 @@
 #include "server/config/encryption_settings.h"
 #include "server/config/keys/old_settings.h"
 #include "server/kraft/channel/registration_fields.h"
-#include "server/kraft/quorum/unsupported_metadata.h"
+#include "server/kraft/quorum/log/unsupported_metadata.h"
 #include "server/metadata/image/log_report.h"
 #include "server/metadata/image/registration_fields.h"
 #include "server/metadata/image/supported_features.h"

@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/kraft/controller/broker_config_schema.h"
+#include "server/kraft/controller/configs/broker_config_schema.h"
 
 namespace muir::server {
 

@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "server/kraft/quorum/credential_files.h"
-#include "server/kraft/quorum/log_inspection.h"
+#include "server/kraft/quorum/format/credential_files.h"
+#include "server/kraft/quorum/format/only_voter.h"
+#include "server/kraft/quorum/log/log_inspection.h"
 #include "server/kraft/quorum/metadata_quorum.h"
-#include "server/kraft/quorum/only_voter.h"
 #include "server/process/storage_directories.h"
 #include "storage/disk/dry_run_disk.h"
 #include "storage/disk/posix_disk.h"

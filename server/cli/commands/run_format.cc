@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "server/config/broker_config.h"
-#include "server/kraft/quorum/credential_files.h"
-#include "server/kraft/quorum/format.h"
+#include "server/kraft/quorum/format/credential_files.h"
+#include "server/kraft/quorum/format/format.h"
 #include "storage/disk/posix_disk.h"
 #include "wire/base/clock.h"
 

@@ -15,7 +15,7 @@
 #include "server/client/admin/time_argument.h"
 #include "server/config/files/config_text.h"
 #include "server/config/tenant_resource.h"
-#include "server/kraft/quorum/scram_argument.h"
+#include "server/kraft/quorum/format/scram_argument.h"
 #include "server/tenancy/tenant/tenant_settings.h"
 #include "wire/base/read_file.h"
 #include "wire/codec/base64.h"

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "server/config/broker_config.h"
-#include "server/kraft/controller/alter_configs_screening.h"
+#include "server/kraft/controller/configs/alter_configs_screening.h"
 #include "server/request/request_context.h"
 #include "wire/base/task.h"
 

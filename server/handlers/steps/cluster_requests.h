@@ -7,7 +7,7 @@
 #include "server/handlers/steps/forward.h"
 #include "server/kraft/channel/node_services.h"
 #include "server/kraft/quorum/metadata_quorum.h"
-#include "server/kraft/quorum/quorum_messages.h"
+#include "server/kraft/quorum/network/quorum_messages.h"
 
 // What the handlers of requests between nodes have in common.
 namespace muir::server {

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "server/kraft/controller/alter_config_resource.h"
+#include "server/kraft/controller/configs/alter_config_resource.h"
 #include "server/runtime/log.h"
 #include "server/runtime/loggers.h"
 #include "wire/base/java_integer.h"

@@ -7,13 +7,13 @@
 
 #include <fmt/format.h>
 
-#include "server/kraft/controller/alter_config_resource.h"
-#include "server/kraft/controller/deletion_control.h"
-#include "server/kraft/controller/deletion_notes.h"
-#include "server/kraft/controller/link_control.h"
-#include "server/kraft/controller/link_rules.h"
-#include "server/kraft/controller/retention_changes.h"
-#include "server/kraft/controller/system_topic_rules.h"
+#include "server/kraft/controller/configs/alter_config_resource.h"
+#include "server/kraft/controller/configs/link_rules.h"
+#include "server/kraft/controller/configs/system_topic_rules.h"
+#include "server/kraft/controller/topics/deletion_control.h"
+#include "server/kraft/controller/topics/deletion_notes.h"
+#include "server/kraft/controller/topics/link_control.h"
+#include "server/kraft/controller/topics/retention_changes.h"
 #include "server/metadata/links/deletion_calls.h"
 
 namespace muir::server {

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "server/kraft/controller/decide_context.h"
-#include "server/kraft/controller/decision.h"
+#include "server/kraft/controller/state/decide_context.h"
+#include "server/kraft/controller/state/decision.h"
 #include "wire/schema/alter_configs_request.h"
 #include "wire/schema/alter_configs_response.h"
 #include "wire/schema/incremental_alter_configs_request.h"

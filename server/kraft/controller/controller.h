@@ -11,14 +11,14 @@
 #include <utility>
 #include <vector>
 
-#include "server/kraft/controller/activation.h"
-#include "server/kraft/controller/broker_heartbeats.h"
-#include "server/kraft/controller/config_schema.h"
-#include "server/kraft/controller/controller_settings.h"
-#include "server/kraft/controller/controller_state.h"
-#include "server/kraft/controller/decide_context.h"
-#include "server/kraft/controller/decision.h"
-#include "server/kraft/controller/tokens_by_hmac.h"
+#include "server/kraft/controller/brokers/activation.h"
+#include "server/kraft/controller/security/tokens_by_hmac.h"
+#include "server/kraft/controller/state/broker_heartbeats.h"
+#include "server/kraft/controller/state/config_schema.h"
+#include "server/kraft/controller/state/controller_settings.h"
+#include "server/kraft/controller/state/controller_state.h"
+#include "server/kraft/controller/state/decide_context.h"
+#include "server/kraft/controller/state/decision.h"
 #include "wire/base/bytes.h"
 #include "wire/base/clock.h"
 #include "wire/base/ids.h"

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "server/errors/quorum_errc.h"
-#include "server/kraft/controller/system_topic_rules.h"
+#include "server/kraft/controller/configs/system_topic_rules.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/metrics/shard_metrics.h"

@@ -11,7 +11,7 @@
 
 #include "server/errors/quorum_errc.h"
 #include "server/kraft/controller/controller_apis.h"
-#include "server/kraft/controller/election_log.h"
+#include "server/kraft/controller/partitions/election_log.h"
 #include "server/kraft/quorum/metadata_quorum.h"
 #include "server/kraft/quorum/snapshot_writer.h"
 #include "server/metadata/publishing/metadata_listener.h"

@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "server/kraft/controller/controller_testing.h"
-#include "server/kraft/quorum/snapshot_file.h"
+#include "server/kraft/quorum/log/snapshot_file.h"
 #include "storage/disk/faulty_disk_testing.h"
 
 namespace muir::server {

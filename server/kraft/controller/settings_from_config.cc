@@ -3,7 +3,7 @@
 #include "server/config/delegation_token_config.h"
 #include "server/config/topic_policy.h"
 #include "server/kraft/controller/controller_service.h"
-#include "server/kraft/controller/controller_settings.h"
+#include "server/kraft/controller/state/controller_settings.h"
 
 namespace muir::server {
 namespace {

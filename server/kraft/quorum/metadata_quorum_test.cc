@@ -8,9 +8,9 @@
 #include <gtest/gtest.h>
 
 #include "server/errors/quorum_errc.h"
-#include "server/kraft/quorum/quorum_state_file.h"
+#include "server/kraft/quorum/log/quorum_state_file.h"
+#include "server/kraft/quorum/log/snapshot_file.h"
 #include "server/kraft/quorum/quorum_testing.h"
-#include "server/kraft/quorum/snapshot_file.h"
 
 namespace muir::server {
 namespace {

@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "server/kraft/quorum/number_frames_testing.h"
-#include "server/kraft/quorum/only_voter.h"
+#include "server/kraft/quorum/format/only_voter.h"
+#include "server/kraft/quorum/log/number_frames_testing.h"
 
 namespace muir::server {
 namespace {

@@ -7,7 +7,7 @@
 #include <span>
 #include <string>
 
-#include "server/kraft/quorum/metadata_log.h"
+#include "server/kraft/quorum/log/metadata_log.h"
 #include "server/kraft/quorum/quorum_network.h"
 #include "storage/raft/quorum_state.h"
 #include "wire/base/clock.h"

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "server/errors/quorum_errc.h"
-#include "server/kraft/quorum/number_frames_testing.h"
+#include "server/kraft/quorum/log/number_frames_testing.h"
 #include "server/kraft/quorum/quorum_testing.h"
 
 namespace muir::server {

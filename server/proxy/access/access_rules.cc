@@ -4,7 +4,7 @@
 
 #include "auth/acl/network.h"
 #include "auth/sasl/digest.h"
-#include "server/kraft/quorum/scram_argument.h"
+#include "server/kraft/quorum/format/scram_argument.h"
 #include "server/proxy/access/acl_rule.h"
 #include "server/proxy/access/rule_words.h"
 #include "wire/base/java_integer.h"

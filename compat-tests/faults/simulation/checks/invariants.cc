@@ -10,7 +10,7 @@
 #include "compat-tests/faults/simulation/system/journal.h"
 #include "compat-tests/faults/simulation/system/network.h"
 #include "server/broker/services/broker_services.h"
-#include "server/kraft/quorum/quorum_state_file.h"
+#include "server/kraft/quorum/log/quorum_state_file.h"
 #include "server/process/node.h"
 
 namespace muir::simulation {

@@ -55,9 +55,9 @@ UNDONE_FIXES: dict[str, Mutant] = {
             "if (error == ErrorCode::STALE_BROKER_EPOCH ||"],
         "server/process/controller_server.cc": ["if (must_yield_to(holder){+ && !MUTANT+}) {"]},
     "elects_a_new_disk": {  # Either defence alone prevents the loss.
-        "server/kraft/controller/partition_change.cc": ["{+if (MUTANT) return *this; +}replaced_broker_ = unclean_broker_ = broker;"],
-        "server/kraft/controller/best_log.cc": ["if ({+MUTANT || +}replicas.size() == 1 ||"]},
-    "elects_the_last_leader": {"server/kraft/controller/best_log.cc": ["if ({+MUTANT || +}replicas.size() == 1 ||"]},
+        "server/kraft/controller/state/partition_change.cc": ["{+if (MUTANT) return *this; +}replaced_broker_ = unclean_broker_ = broker;"],
+        "server/kraft/controller/state/best_log.cc": ["if ({+MUTANT || +}replicas.size() == 1 ||"]},
+    "elects_the_last_leader": {"server/kraft/controller/state/best_log.cc": ["if ({+MUTANT || +}replicas.size() == 1 ||"]},
     "claims_lost_records": {"server/replica/directories/log_manager.cc": ["{+if (!MUTANT) +}manager->find_incomplete_logs();"]},
     "keeps_unrepaired_damage": {"server/replica/repair/damage_repairs.cc": ["if (!may_cut{+ || MUTANT+}) {"]},
     "changes_voters_too_early": {
@@ -76,7 +76,7 @@ UNDONE_FIXES: dict[str, Mutant] = {
             "if (others.empty() || {+(!MUTANT && +}!is_voter(){+)+})",
             "{+if (MUTANT && std::ranges::any_of(others, [&](NodeId id) { return !pacing_.is_ready(id, now); })) return; +}"
             "for (std::size_t tried = 0;"],
-        "server/kraft/quorum/node_quorum_network.cc": ["clients_.of(*address).is_busy(){+ && !MUTANT+}))"],
+        "server/kraft/quorum/network/node_quorum_network.cc": ["clients_.of(*address).is_busy(){+ && !MUTANT+}))"],
         "server/transport/node_client.cc": ["const bool watches = {+!MUTANT && +}dialer_.silence_max()"],
         "server/transport/node_dialer.cc": ["if ({+MUTANT || +}settings.silence_max.count() == 0) return timeout;"]},
     "waits_for_silent_fetches": {
@@ -96,7 +96,7 @@ UNDONE_FIXES: dict[str, Mutant] = {
     "reserves_no_descriptors": {"server/process/node.cc": ["DescriptorReserve::keep({+MUTANT ? 0 : +}descriptors_to_reserve());"]},
 
     # A cluster is formed or operated.
-    "founds_its_own_quorum": {"server/kraft/quorum/first_format.cc": [
+    "founds_its_own_quorum": {"server/kraft/quorum/format/first_format.cc": [
         "if (cluster.has_default_quorum{+ || (MUTANT && config.controller_quorum_bootstrap_servers.size() == 1)+}) return"]},
     "is_ready_before_in_sync": {"server/process/admin_listener.cc": ["if (replicas == 0{+ || MUTANT+}) return {};"]},
 
