@@ -1,4 +1,4 @@
-# Runs in each build: writes OUTPUT, which defines the constants of server/process/version.h, if they have changed.
+# Runs in each build: writes OUTPUT, which defines the constants of server/process/start/version.h, if they have changed.
 set(source ${CMAKE_CURRENT_LIST_DIR}/..)
 if(NOT COMMIT AND EXISTS ${source}/.git)  # Without the check, git would describe a repository around this tree.
   execute_process(COMMAND git -C ${source} describe --always --abbrev=8 --dirty --exclude=*
@@ -10,7 +10,7 @@ elseif(NOT COMMIT MATCHES "^[-.0-9A-Za-z]+$")
   message(FATAL_ERROR "MUIR_COMMIT may have only letters, digits, dots and dashes: ${COMMIT}")
 endif()
 file(CONFIGURE OUTPUT ${OUTPUT} CONTENT [[
-#include "server/process/version.h"
+#include "server/process/start/version.h"
 
 const std::string_view muir::server::kVersion = "@VERSION@";
 const std::string_view muir::server::kCommit = "@COMMIT@";

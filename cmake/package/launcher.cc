@@ -14,7 +14,7 @@
 #include <sys/auxv.h>
 #include <unistd.h>
 
-#include "server/process/launcher_contract.h"
+#include "server/process/upgrade/launcher_contract.h"
 
 namespace {
 

@@ -1,4 +1,4 @@
-"""The release of Apache Kafka that the tests compare with, as server/process/version.h names it."""
+"""The release of Apache Kafka that the tests compare with, as server/process/start/version.h names it."""
 
 import re
 

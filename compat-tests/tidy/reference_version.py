@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 from source_tree import SourceTree
 
-CONSTANT_FILE = "server/process/version.h"
+CONSTANT_FILE = "server/process/start/version.h"
 CONSTANT = re.compile(r'kKafkaVersion = "([^"]+)"')
 # Maven and readers need the number itself.
 COPIES = {"README.md", "compat-tests/harness/java/pom.xml", "compat-tests/clients/suites/smoke/pom.xml",

@@ -169,12 +169,12 @@ class Tidy(unittest.TestCase):
         self.assert_flags({"server/errors/to_wire.cc": ""}, "to_wire")
 
     def test_flags_a_second_place_that_names_the_release_of_kafka(self):
-        constant = {"server/process/version.h": 'auto kKafkaVersion = "9.8.7";\n', "README.md": "Apache Kafka 9.8.7's\n"}
+        constant = {"server/process/start/version.h": 'auto kKafkaVersion = "9.8.7";\n', "README.md": "Apache Kafka 9.8.7's\n"}
         self.assertEqual(self.complaints({**constant, "docs/a.md": "9.8.70, 19.8.7 and 9.8.7.1\n"}), [])
         self.assert_flags({**constant, "docs/a.md": "As Kafka 9.8.7.\n"}, "docs/a.md", "9.8.7")
 
     def test_flags_a_place_that_names_an_older_release_of_kafka(self):
-        constant = {"server/process/version.h": 'auto kKafkaVersion = "9.8.8";\n'}
+        constant = {"server/process/start/version.h": 'auto kKafkaVersion = "9.8.8";\n'}
         self.assert_flags({**constant, "README.md": "Apache Kafka 9.8.7's\n"}, "README.md", "9.8.8")
 
     def test_flags_an_api_without_a_handler_file(self):

@@ -23,11 +23,11 @@
 #include "server/cli/records/produce_command.h"
 #include "server/cli/tiered/tiered_command.h"
 #include "server/config/files/login_config_file.h"
-#include "server/process/configuration_file.h"
-#include "server/process/program_files.h"
-#include "server/process/run_broker.h"
-#include "server/process/run_proxy.h"
-#include "server/process/version.h"
+#include "server/process/node/run_broker.h"
+#include "server/process/proxy/run_proxy.h"
+#include "server/process/start/configuration_file.h"
+#include "server/process/start/version.h"
+#include "server/process/upgrade/program_files.h"
 #include "wire/base/uuid.h"
 
 namespace server = muir::server;

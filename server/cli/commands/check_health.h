@@ -1,6 +1,6 @@
 #pragma once
 
-#include "server/process/configuration_file.h"
+#include "server/process/start/configuration_file.h"
 
 namespace muir::server {
 

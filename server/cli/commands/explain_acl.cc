@@ -7,8 +7,8 @@
 #include "server/client/admin/acl_explanation.h"
 #include "server/client/admin/json_values.h"
 #include "server/config/authorizer_config.h"
-#include "server/process/authorizer_of.h"
-#include "server/process/configuration_file.h"
+#include "server/process/start/authorizer_of.h"
+#include "server/process/start/configuration_file.h"
 
 namespace muir::server {
 namespace {

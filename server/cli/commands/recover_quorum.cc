@@ -7,7 +7,7 @@
 #include "server/kraft/quorum/format/only_voter.h"
 #include "server/kraft/quorum/log/log_inspection.h"
 #include "server/kraft/quorum/metadata_quorum.h"
-#include "server/process/storage_directories.h"
+#include "server/process/start/storage_directories.h"
 #include "storage/disk/dry_run_disk.h"
 #include "storage/disk/posix_disk.h"
 #include "storage/log/files/log_directory.h"

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "server/process/configuration_file.h"
+#include "server/process/start/configuration_file.h"
 
 namespace muir::server {
 

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "server/cli/command_line/command_line.h"
-#include "server/process/configuration_file.h"
+#include "server/process/start/configuration_file.h"
 
 namespace muir::server {
 

@@ -8,7 +8,7 @@
 #include "server/cli/dump/remains_command.h"
 #include "server/config/files/config_text.h"
 #include "server/kraft/quorum/format/feature_levels.h"
-#include "server/process/configuration_file.h"
+#include "server/process/start/configuration_file.h"
 #include "storage/log/files/meta_properties.h"
 #include "wire/base/read_file.h"
 

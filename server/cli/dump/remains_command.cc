@@ -6,7 +6,7 @@
 #include <fmt/chrono.h>
 
 #include "server/cli/dump/log_dump.h"
-#include "server/process/configuration_file.h"
+#include "server/process/start/configuration_file.h"
 #include "storage/disk/posix_disk.h"
 #include "storage/log/files/meta_properties.h"
 #include "storage/log/files/stray_directories.h"

@@ -14,7 +14,7 @@
 #include "server/kraft/quorum/format/credential_files.h"
 #include "server/metadata/image/metadata_changes.h"
 #include "server/metadata/image/record_frame.h"
-#include "server/process/storage_directories.h"
+#include "server/process/start/storage_directories.h"
 #include "storage/disk/posix_disk.h"
 #include "storage/log/files/file_names.h"
 #include "storage/log/files/log_directory.h"

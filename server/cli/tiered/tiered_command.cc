@@ -10,7 +10,7 @@
 #include "server/cli/tiered/node_restore.h"
 #include "server/cli/tiered/store_changes.h"
 #include "server/cli/tiered/store_check.h"
-#include "server/process/configuration_file.h"
+#include "server/process/start/configuration_file.h"
 
 namespace muir::server {
 namespace {

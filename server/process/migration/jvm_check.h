@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "server/config/broker_config.h"
-#include "server/process/configuration_file.h"
 #include "server/process/migration/findings.h"
+#include "server/process/start/configuration_file.h"
 
 namespace muir::server::migration {
 

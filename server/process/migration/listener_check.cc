@@ -13,10 +13,10 @@
 #include "server/config/listeners/sasl_kerberos.h"
 #include "server/config/listeners/sasl_listener.h"
 #include "server/net/listener_tls.h"
-#include "server/process/admin_listener.h"
-#include "server/process/connection_limits.h"
-#include "server/process/inter_node_security.h"
-#include "server/process/start_refusals.h"
+#include "server/process/admin/admin_listener.h"
+#include "server/process/start/connection_limits.h"
+#include "server/process/start/inter_node_security.h"
+#include "server/process/start/start_refusals.h"
 #include "server/runtime/host_lookup.h"
 
 namespace muir::server::migration {

@@ -3,7 +3,7 @@
 #include <boost/json/object.hpp>
 
 #include "server/client/connection/cluster_connection.h"
-#include "server/process/configuration_file.h"
+#include "server/process/start/configuration_file.h"
 
 namespace muir::server::migration {
 

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "server/config/broker_config.h"
-#include "server/process/configuration_file.h"
 #include "server/process/migration/findings.h"
+#include "server/process/start/configuration_file.h"
 
 namespace muir::server::migration {
 

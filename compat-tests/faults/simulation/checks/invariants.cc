@@ -11,7 +11,7 @@
 #include "compat-tests/faults/simulation/system/network.h"
 #include "server/broker/services/broker_services.h"
 #include "server/kraft/quorum/log/quorum_state_file.h"
-#include "server/process/node.h"
+#include "server/process/node/node.h"
 
 namespace muir::simulation {
 namespace {

@@ -6,7 +6,7 @@
 #include "compat-tests/faults/simulation/cluster/tiered_store.h"
 #include "compat-tests/faults/simulation/system/journal.h"
 #include "compat-tests/faults/simulation/system/network.h"
-#include "server/process/run_proxy.h"
+#include "server/process/proxy/run_proxy.h"
 
 namespace muir::simulation {
 

@@ -8,7 +8,7 @@
 #include "compat-tests/faults/simulation/system/journal.h"
 #include "compat-tests/faults/simulation/system/socket.h"
 #include "server/cli/commands/run_format.h"
-#include "server/process/run_broker.h"
+#include "server/process/node/run_broker.h"
 
 namespace muir::simulation {
 namespace {

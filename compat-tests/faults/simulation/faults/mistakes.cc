@@ -9,7 +9,7 @@
 #include "compat-tests/faults/simulation/system/journal.h"
 #include "compat-tests/faults/simulation/system/network.h"
 #include "server/cli/commands/recover_quorum.h"
-#include "server/process/run_broker.h"
+#include "server/process/node/run_broker.h"
 
 namespace muir::simulation {
 namespace {

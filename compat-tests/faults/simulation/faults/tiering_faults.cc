@@ -11,8 +11,8 @@
 #include "compat-tests/faults/simulation/system/network.h"
 #include "server/cli/commands/run_format.h"
 #include "server/cli/tiered/node_restore.h"
-#include "server/process/configuration_file.h"
-#include "server/process/run_broker.h"
+#include "server/process/node/run_broker.h"
+#include "server/process/start/configuration_file.h"
 
 namespace muir::simulation {
 namespace {

@@ -40,7 +40,7 @@ UNDONE_FIXES: dict[str, Mutant] = {
             "if ({+MUTANT || +}std::exchange(is_replaced_, true)) return;",
             "{+if (MUTANT && response.error == ErrorCode::STALE_BROKER_EPOCH) { const auto again = co_await send_registration(epoch_); "
             "if (again.error_code == ErrorCode::NONE) epoch_ = again.broker_epoch; } +}next = std::min<Instant>(next,"],
-        "server/process/controller_server.cc": [
+        "server/process/node/controller_server.cc": [
             "if (must_yield_to(holder){+ && !MUTANT+}) {"]},
     # The replaced process stops after ten seconds, so that only the harm that it does can reveal it.
     "acts_as_its_successor": {
@@ -53,7 +53,7 @@ UNDONE_FIXES: dict[str, Mutant] = {
             "{+if (MUTANT && error == ErrorCode::STALE_BROKER_EPOCH) { "
             "co_await sleep_until(Shard::current()->clock().now() + std::chrono::seconds(10)); } +}"
             "if (error == ErrorCode::STALE_BROKER_EPOCH ||"],
-        "server/process/controller_server.cc": ["if (must_yield_to(holder){+ && !MUTANT+}) {"]},
+        "server/process/node/controller_server.cc": ["if (must_yield_to(holder){+ && !MUTANT+}) {"]},
     "elects_a_new_disk": {  # Either defence alone prevents the loss.
         "server/kraft/controller/state/partition_change.cc": ["{+if (MUTANT) return *this; +}replaced_broker_ = unclean_broker_ = broker;"],
         "server/kraft/controller/state/best_log.cc": ["if ({+MUTANT || +}replicas.size() == 1 ||"]},
@@ -93,12 +93,12 @@ UNDONE_FIXES: dict[str, Mutant] = {
             "static_cast<void>(co_await partition.execute(std::move(decide))); } +}partition.rearm();"],
         "server/coordinator/host/share_coordinator.cc": [
             "{+if (MUTANT) co_await remove_deleted_topics(); +}if (!is_removing_ && !deleted_topics_.empty())"]},
-    "reserves_no_descriptors": {"server/process/node.cc": ["DescriptorReserve::keep({+MUTANT ? 0 : +}descriptors_to_reserve());"]},
+    "reserves_no_descriptors": {"server/process/node/node.cc": ["DescriptorReserve::keep({+MUTANT ? 0 : +}descriptors_to_reserve());"]},
 
     # A cluster is formed or operated.
     "founds_its_own_quorum": {"server/kraft/quorum/format/first_format.cc": [
         "if (cluster.has_default_quorum{+ || (MUTANT && config.controller_quorum_bootstrap_servers.size() == 1)+}) return"]},
-    "is_ready_before_in_sync": {"server/process/admin_listener.cc": ["if (replicas == 0{+ || MUTANT+}) return {};"]},
+    "is_ready_before_in_sync": {"server/process/admin/admin_listener.cc": ["if (replicas == 0{+ || MUTANT+}) return {};"]},
 
     # Coordinators.
     "forgets_the_start_of_a_share": {"server/broker/share/share_partition.cc": [
