@@ -250,6 +250,8 @@ Task<void> FollowedPartitions::take_one(const Fetched& fetched, const ListOffset
   if (taken || taken.error() == ReplicaErrc::not_leader_or_follower) co_return;
   failed_.insert(key);
   troubles().report(Job::replication, partition->id().to_string(), taken.error().message());
+  // The leader has not told its offsets.  The fetcher logs a leader that has failed.
+  if (taken.error() == ReplicaErrc::request_timed_out) co_return delay(key, host_.backoff);
   log_error("Failed to copy records of the leader", field("partition", partition->id().to_string()),
             field("error", taken.error().message()));
   delay(key, host_.backoff);
