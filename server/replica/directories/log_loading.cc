@@ -10,6 +10,7 @@
 #include "storage/log/files/leader_epochs.h"
 #include "storage/log/files/partition_metadata.h"
 #include "storage/log/files/stray_directories.h"
+#include "storage/log/recovery/kept_logs.h"
 #include "storage/log/unsynced_gap.h"
 
 namespace muir::server {
@@ -92,11 +93,18 @@ bool start_thread(std::vector<std::thread>& threads, std::function<void()> work)
   }
 }
 
-std::optional<storage::EpochEntry> first_stored_epoch(storage::Disk& disk, const std::string& directory) {
+// Returns where the first leader epoch begins, or 0 if the log begins with a message of an old format, which has none.
+Offset start_by_epochs(storage::Disk& disk, const std::string& directory) {
   const auto text = storage::read_text(disk, directory + "/" + std::string(storage::kLeaderEpochFile)).run_inline();
-  if (!text) return std::nullopt;
+  const auto segments = storage::measure_segments(disk, directory).run_inline();
+  if (!text || !segments || !segments->first) return Offset{0};
   const auto epochs = storage::LeaderEpochs::parse(*text);
-  return epochs ? epochs->earliest() : std::nullopt;
+  const std::string first = directory + "/" + storage::offset_file_name(*segments->first, storage::kLogSuffix);
+  const auto file = disk.open(first, storage::OpenMode::read).get();
+  if (!epochs || !epochs->earliest() || !file) return Offset{0};
+  std::array<std::byte, 17> head{};  // The last one is the format.
+  const auto count = (*file)->read(0, head).get();
+  return !count || (*count == head.size() && head.back() < std::byte{2}) ? Offset{0} : epochs->earliest()->start_offset;
 }
 
 }  // namespace
@@ -273,25 +281,17 @@ Result<void> LogLoading::leave(Dir& dir, const storage::FoundPartition& found, c
   if (!is_of_topic || found.name.state != storage::PartitionDirectory::State::live) return make_stray(dir, found);
   const storage::LogConfig config = plan_.config_of(found.name.topic);
   if (!config.kept_id.is_zero() || !config.former_kept_ids.empty()) {
-    const auto open_at = [&](Offset start) {
-      return manager_.open_log({.directory = found.path,
-                                .config = config,
-                                .topic_id = key.topic_id,
-                                .clean_shutdown = dir.was_clean,
-                                .recovery_point = offset_of(dir.checkpoints.recovery_points, found.name),
-                                .log_start_offset = start,
-                                .keeps_synced_records = true},
-                               found.name.topic);
-    };
-    // After a crash only the file of epochs may have the last removal, which the other replicas have followed.  Opening
-    // the log then finds earlier epochs.  It does not for messages of old formats, which have none.
-    const auto stored = dir.was_clean ? std::nullopt : first_stored_epoch(manager_.disk_, found.path);
-    auto log = open_at(offset_of(dir.checkpoints.log_start_offsets, found.name));
-    const auto first = log ? (*log)->leader_epochs().earliest() : std::nullopt;
-    if (stored && first && first->start_offset < stored->start_offset) {
-      log->reset();
-      log = open_at(stored->start_offset);
-    }
+    // After a crash only the file of epochs may have the last removal, which the other replicas have followed.
+    Offset start = offset_of(dir.checkpoints.log_start_offsets, found.name);
+    if (!dir.was_clean) start = std::max(start, start_by_epochs(manager_.disk_, found.path));
+    const auto log = manager_.open_log({.directory = found.path,
+                                        .config = config,
+                                        .topic_id = key.topic_id,
+                                        .clean_shutdown = dir.was_clean,
+                                        .recovery_point = offset_of(dir.checkpoints.recovery_points, found.name),
+                                        .log_start_offset = start,
+                                        .keeps_synced_records = true},
+                                       found.name.topic);
     if (log) static_cast<void>((*log)->retention().complete_kept_log(true).run_inline());
   }
   return make_stray(dir, found);
