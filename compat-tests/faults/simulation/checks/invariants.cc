@@ -80,6 +80,7 @@ void Invariants::check(Node& node, Incarnation& incarnation) {
   }
   if (shard == services->shards.front()) incarnation.published_offset = services->metadata.image()->last_offset;
   if (!node.is_broker() || shard->id().value >= services->shards.size()) return;
+  note_commits_of_all_shards(incarnation, *services);
   const server::ShardReplicas& replicas = services->get<server::BrokerServices>().replicas.on(shard->id().value);
   const std::uint64_t version = replicas.moves() + static_cast<std::uint64_t>(cluster_.image->last_offset.value);
   if (std::exchange(state.version_checked, version) == version) return;
@@ -161,6 +162,26 @@ void Invariants::check_leader(const Incarnation& incarnation, const server::Part
   }
   if (high_watermark < std::exchange(leadership.high_watermark, high_watermark))
     violation("high watermark moved back", fmt::format("{}, to {}", describe(partition), high_watermark.value));
+  note_commit(partition, high_watermark);
+}
+
+// Shards with little load take their turns on the thread of another one, which alone is checked then.  A fault must
+// not destroy all copies of what they have committed.
+void Invariants::note_commits_of_all_shards(Incarnation& incarnation, const server::Services& services) {
+  for (const server::Shard* const shard : services.shards) {
+    const std::uint32_t id = shard->id().value;
+    const server::ShardReplicas& replicas = services.get<server::BrokerServices>().replicas.on(id);
+    if (std::exchange(incarnation.shards[id].moves_noted, replicas.moves()) == replicas.moves()) continue;
+    for (const auto& partition : replicas.all()) {
+      const storage::PartitionState& state = partition->state();
+      const bool is_of_link = state.is_copy() || cluster_.first_binding_epochs.contains(key_of(*partition));
+      if (!partition->is_stopped() && state.is_leader() && !is_of_link) note_commit(*partition, state.high_watermark());
+    }
+  }
+}
+
+void Invariants::note_commit(const server::Partition& partition, Offset high_watermark) {
+  const storage::PartitionState& state = partition.state();
   if (partition.id().topic.name == kUncleanTopic) return;
   CommittedEnd& committed = committed_[key_of(partition)];
   committed.was_compacted = committed.was_compacted || partition.log().config().cleanup_compact;

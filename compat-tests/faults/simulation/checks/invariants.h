@@ -9,6 +9,7 @@
 namespace muir::server {
 class MetadataQuorum;
 class Partition;
+struct Services;
 }  // namespace muir::server
 
 namespace muir::simulation {
@@ -34,6 +35,8 @@ class Invariants {
   void check_voters(const server::MetadataQuorum& quorum, bool is_new_leader);
   void check_image(const server::MetadataImagePtr& image);
   void check_leader(const Incarnation& incarnation, const server::Partition& partition);
+  void note_commits_of_all_shards(Incarnation& incarnation, const server::Services& services);
+  void note_commit(const server::Partition& partition, Offset high_watermark);
   void check_replica(const Node& node, const server::Partition& partition);
 
   Cluster& cluster_;

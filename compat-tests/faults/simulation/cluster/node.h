@@ -23,6 +23,7 @@ struct Incarnation {
     std::size_t tasks = 0;
     std::size_t timers = 0;
     std::uint64_t version_checked = 0;
+    std::uint64_t moves_noted = 0;
   };
 
   Process* process = nullptr;
