@@ -42,9 +42,9 @@ constexpr OperatorName kOperatorNames[] = {
 };
 
 bool is_one_of(char c, std::string_view set) { return set.find(c) != std::string_view::npos; }
-bool is_letter(char c) { return std::isalpha(static_cast<unsigned char>(c)) != 0; }
+bool is_query_letter(char c) { return std::isalpha(static_cast<unsigned char>(c)) != 0; }
 bool is_operator_sign(char c) { return is_one_of(c, "<>=!~"); }
-bool is_word_char(char c) { return is_letter(c) || is_one_of(c, "0123456789.-"); }
+bool is_word_char(char c) { return is_query_letter(c) || is_one_of(c, "0123456789.-"); }
 bool is_name_char(char c) {
   return static_cast<unsigned char>(c) > ' ' && !is_operator_sign(c) && !is_one_of(c, ".[]()&|,'\"*\\");
 }
@@ -231,7 +231,7 @@ class QueryParser {
     if (!is_at("/")) fail("expected a regular expression between slashes");
     if (++patterns_ > kClaimQueryPatternsMax) fail(fmt::format("more than {} patterns", kClaimQueryPatternsMax));
     const std::string_view text = enclosed();
-    const std::string_view flags = take_while(is_letter);
+    const std::string_view flags = take_while(is_query_letter);
     if (flags.find_first_not_of("ims") != std::string_view::npos) fail("flags other than i, m and s are not supported");
     if (is_ambiguous_pattern(text)) fail("\\v, (?U), and [ or && in a character class are not supported");
     re2::RE2::Options options(re2::RE2::Quiet);
@@ -262,7 +262,7 @@ class QueryParser {
     ClaimOperand left = operand();
     skip_blanks();
     std::string name(take_while(is_operator_sign));
-    if (name.empty()) name = take_while(is_letter);
+    if (name.empty()) name = take_while(is_query_letter);
     if (name.empty()) return existence(std::move(left));
     for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
     const auto* const known = std::ranges::find(kOperatorNames, std::string_view(name), &OperatorName::name);

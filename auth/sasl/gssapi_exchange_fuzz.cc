@@ -1,6 +1,7 @@
 // A client that knows no key, to the exchange and the real library behind it: lines are its messages, with \n and
 // \\ for the bytes that end one.  A first message that begins with an A gets the frame of a Kerberos token round it, so
 // that what follows reaches the reader of requests.  The client gets nowhere, however it begins.
+// fuzz runs: 800000
 #include <cstdint>
 #include <filesystem>
 #include <fstream>

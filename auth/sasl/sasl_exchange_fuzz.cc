@@ -1,3 +1,4 @@
+// fuzz runs: 1100000
 #include <cstddef>
 #include <cstdint>
 

@@ -30,8 +30,8 @@ std::optional<SendKey::Cipher> cipher_of(const SSL_CIPHER* suite) {
 }
 
 // HKDF-Expand-Label of RFC 8446, section 7.1, with an empty context.
-bool expand(const EVP_MD* digest, std::span<const unsigned char> secret, std::string_view label,
-            std::span<unsigned char> into) {
+bool expand_label(const EVP_MD* digest, std::span<const unsigned char> secret, std::string_view label,
+                  std::span<unsigned char> into) {
   const std::string name = "tls13 " + std::string(label);
   const std::string info = std::string{0, static_cast<char>(into.size()), static_cast<char>(name.size())} + name + '\0';
   const std::unique_ptr<EVP_PKEY_CTX, FreeWith<EVP_PKEY_CTX_free>> hkdf(::EVP_PKEY_CTX_new_id(EVP_PKEY_HKDF, nullptr));
@@ -93,7 +93,8 @@ std::optional<SendKey> SendSecret::derive_key() const {
   const EVP_MD* const digest = ::SSL_CIPHER_get_handshake_digest(suite);
   const auto secret = std::span(secret_).first(secret_bytes_);
   const auto key_bytes = static_cast<std::size_t>(::SSL_CIPHER_get_bits(suite, nullptr) / 8);
-  if (!expand(digest, secret, "key", std::span(key.key).first(key_bytes)) || !expand(digest, secret, "iv", key.iv))
+  if (!expand_label(digest, secret, "key", std::span(key.key).first(key_bytes)) ||
+      !expand_label(digest, secret, "iv", key.iv))
     return std::nullopt;
   return key;
 }

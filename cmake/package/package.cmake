@@ -51,5 +51,5 @@ include(CPack)
 
 if(MUIR_CLIENT_TESTS)
   add_test(NAME package/sbom COMMAND ${Python3_EXECUTABLE} -B ${package_dir}/sbom_test.py)
-  set_tests_properties(package/sbom PROPERTIES TIMEOUT 60 LABELS "unit;first")
+  set_tests_properties(package/sbom PROPERTIES TIMEOUT 60 LABELS first)
 endif()

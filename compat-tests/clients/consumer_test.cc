@@ -11,7 +11,6 @@ namespace muir::compat {
 namespace {
 
 constexpr std::int64_t kFirstTime = 1'700'000'000'000;
-constexpr int kPatienceMs = std::chrono::milliseconds(kPatience).count();
 
 // `count` records whose value is their offset, a second apart.
 std::string numbered(const std::string& subject, int count) {

@@ -13,8 +13,6 @@ namespace {
 using testing::Contains;
 using testing::Pair;
 
-constexpr int kPatienceMs = std::chrono::milliseconds(kPatience).count();
-
 TEST(Errors, AnUnknownTopicIsNotCreatedByProducing) {
   TestProducer producer{{{"message.timeout.ms", "5000"}, {"topic.metadata.propagation.max.ms", "100"}}};
   producer.send("no-such-topic", {.key = {}, .value = "lost"});

@@ -1,3 +1,6 @@
+// test compat/every-version tier=first seconds=60: {broker} run --set group.initial.rebalance.delay.ms=0 --
+//   {build}/every_version_test
+
 // Every API that the broker advertises, at every version: sent, answered, and the answer read to its last byte.  What a
 // client of any age may send must not close its connection.
 #include "compat-tests/clients/every_version.h"

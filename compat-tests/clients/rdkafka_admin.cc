@@ -13,8 +13,6 @@
 namespace muir::compat {
 namespace {
 
-constexpr int kPatienceMs = std::chrono::milliseconds(kPatience).count();
-
 // The error of the whole answer, otherwise of its only topic.
 template <typename Result, typename Topics>
 RdKafka::ErrorCode error_of(const AdminEvent& event, const Result* result, Topics topics) {

@@ -7,8 +7,6 @@
 namespace muir::compat {
 namespace {
 
-constexpr int kPatienceMs = std::chrono::milliseconds(kPatience).count();
-
 using Handle = std::unique_ptr<rd_kafka_t, decltype(&rd_kafka_destroy)>;
 using Queue = std::unique_ptr<rd_kafka_queue_t, decltype(&rd_kafka_queue_destroy)>;
 using Options = std::unique_ptr<rd_kafka_AdminOptions_t, decltype(&rd_kafka_AdminOptions_destroy)>;

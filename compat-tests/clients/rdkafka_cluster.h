@@ -16,6 +16,7 @@
 namespace muir::compat {
 
 constexpr std::chrono::seconds kPatience{30};
+inline constexpr int kPatienceMs = std::chrono::milliseconds(kPatience).count();
 
 using Settings = std::map<std::string, std::string>;
 

@@ -32,7 +32,7 @@ RdKafka::ErrorCode code(const rd_kafka_error_t* error) {
 
 // The error of the whole answer, of its only group, or of the first partition that has one.
 template <typename Result, typename Groups>
-RdKafka::ErrorCode error_of(const AdminEvent& event, const Result* result, Groups groups) {
+RdKafka::ErrorCode group_error_of(const AdminEvent& event, const Result* result, Groups groups) {
   if (!event) return RdKafka::ERR__TIMED_OUT;
   if (rd_kafka_event_error(event.get())) return code(rd_kafka_event_error(event.get()));
   std::size_t count = 0;
@@ -104,7 +104,7 @@ RdKafka::ErrorCode delete_group(const std::string& group) {
     rd_kafka_DeleteGroups(admin_client(), &doomed, 1, options, queue);
   });
   rd_kafka_DeleteGroup_destroy(doomed);
-  return error_of(event, rd_kafka_event_DeleteGroups_result(event.get()), rd_kafka_DeleteGroups_result_groups);
+  return group_error_of(event, rd_kafka_event_DeleteGroups_result(event.get()), rd_kafka_DeleteGroups_result_groups);
 }
 
 Offsets group_offsets(const std::string& group, const std::string& topic, int partitions) {
@@ -134,8 +134,8 @@ RdKafka::ErrorCode alter_group_offsets(const std::string& group, const std::stri
     rd_kafka_AlterConsumerGroupOffsets(admin_client(), &wanted, 1, options, queue);
   });
   rd_kafka_AlterConsumerGroupOffsets_destroy(wanted);
-  return error_of(event, rd_kafka_event_AlterConsumerGroupOffsets_result(event.get()),
-                  rd_kafka_AlterConsumerGroupOffsets_result_groups);
+  return group_error_of(event, rd_kafka_event_AlterConsumerGroupOffsets_result(event.get()),
+                        rd_kafka_AlterConsumerGroupOffsets_result_groups);
 }
 
 RdKafka::ErrorCode delete_group_offsets(const std::string& group, const std::string& topic, int partitions) {
@@ -145,8 +145,8 @@ RdKafka::ErrorCode delete_group_offsets(const std::string& group, const std::str
     rd_kafka_DeleteConsumerGroupOffsets(admin_client(), &doomed, 1, options, queue);
   });
   rd_kafka_DeleteConsumerGroupOffsets_destroy(doomed);
-  return error_of(event, rd_kafka_event_DeleteConsumerGroupOffsets_result(event.get()),
-                  rd_kafka_DeleteConsumerGroupOffsets_result_groups);
+  return group_error_of(event, rd_kafka_event_DeleteConsumerGroupOffsets_result(event.get()),
+                        rd_kafka_DeleteConsumerGroupOffsets_result_groups);
 }
 
 }  // namespace muir::compat

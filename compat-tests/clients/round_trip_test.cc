@@ -1,3 +1,7 @@
+// test compat/librdkafka tier=first seconds=180: {broker} run --set auto.create.topics.enable=false --set
+//   group.initial.rebalance.delay.ms=0 --set transaction.abort.timed.out.transaction.cleanup.interval.ms=500 --
+//   {build}/librdkafka_test
+
 // What an application sends by librdkafka is what it reads: keys, values, headers, times, order.
 #include <chrono>
 

@@ -16,7 +16,6 @@ using testing::ElementsAre;
 using testing::IsEmpty;
 using testing::Pair;
 
-constexpr int kPatienceMs = std::chrono::milliseconds(kPatience).count();
 constexpr auto kOk = RdKafka::ERR_NO_ERROR;
 constexpr const char* kCommitted = "read_committed";
 constexpr const char* kUncommitted = "read_uncommitted";

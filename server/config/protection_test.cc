@@ -21,7 +21,7 @@ TEST(Protection, EverySampleStopsTheStartWithKeyAndRemedyOnOneLine) {
   for (const ProtectedKey& protecting : keys) {
     const auto config = load_with_key(protecting.key, protecting.sample);
     ASSERT_FALSE(config) << protecting.key;
-    const auto& [kind, message] = config.error();
+    const auto& [kind, message, is_of_unknown_key] = config.error();
     EXPECT_EQ(kind, ConfigError::Kind::unprotected) << message;
     EXPECT_NE(message.find(protecting.remedy), std::string::npos) << message;
     EXPECT_EQ(message.find('\n'), std::string::npos) << message;

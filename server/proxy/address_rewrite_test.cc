@@ -74,18 +74,18 @@ TEST(AddressRewrite, CoversEveryVersionOfEveryResponseOfABroker) {
       SCOPED_TRACE(std::string(table.name) + " " + std::to_string(version));
       carriers.insert(table.name);
       const Rewritten listed = rewrite_sample(table, version, "1,1073741824");
-      EXPECT_THAT(listed.found.hosts, testing::ElementsAre("proxy"));
-      EXPECT_THAT(listed.found.ports, testing::ElementsAre(9002));
+      EXPECT_THAT(listed.found.hosts, ::testing::ElementsAre("proxy"));
+      EXPECT_THAT(listed.found.ports, ::testing::ElementsAre(9002));
       EXPECT_EQ(listed.learned.has_value(), table.name != "DescribeQuorumResponse");
       const Rewritten unlisted = rewrite_sample(table, version, "1");
-      EXPECT_THAT(unlisted.found.hosts, testing::Each(""));
-      EXPECT_THAT(unlisted.found.ports, testing::Each(-1));
+      EXPECT_THAT(unlisted.found.hosts, ::testing::Each(""));
+      EXPECT_THAT(unlisted.found.ports, ::testing::Each(-1));
     }
   }
   EXPECT_THAT(carriers,
-              testing::UnorderedElementsAre("DescribeClusterResponse", "DescribeQuorumResponse", "FetchResponse",
-                                            "FindCoordinatorResponse", "MetadataResponse", "ProduceResponse",
-                                            "ShareAcknowledgeResponse", "ShareFetchResponse"));
+              ::testing::UnorderedElementsAre("DescribeClusterResponse", "DescribeQuorumResponse", "FetchResponse",
+                                              "FindCoordinatorResponse", "MetadataResponse", "ProduceResponse",
+                                              "ShareAcknowledgeResponse", "ShareFetchResponse"));
 }
 
 }  // namespace

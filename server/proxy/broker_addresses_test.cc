@@ -7,8 +7,8 @@ namespace muir::server {
 namespace {
 
 using Routing = BrokerAddresses::Routing;
-using testing::ElementsAre;
-using testing::HasSubstr;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
 
 constexpr NodeId kHigh{2'147'483'647};
 

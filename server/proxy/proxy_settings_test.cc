@@ -13,8 +13,8 @@
 namespace muir::server {
 namespace {
 
-using testing::ElementsAre;
-using testing::HasSubstr;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
 
 ConfigMap file_with(ConfigMap keys) {
   keys.insert({{"listeners", "PLAINTEXT://127.0.0.1:9000"}, {"muir.proxy.upstream.bootstrap.servers", "up:9092"}});

@@ -8,7 +8,7 @@
 namespace muir::server {
 namespace {
 
-using testing::ElementsAre;
+using ::testing::ElementsAre;
 
 const NodeAddress kFirst{"first", 1}, kSecond{"second", 2}, kThird{"third", 3};
 constexpr Instant kNow{std::chrono::hours(1)};

@@ -57,7 +57,7 @@ TEST(JobQueue, DividesThreadsByWeight) {
   EXPECT_EQ(of_heavy, 6);
 }
 
-struct PoolOwnersTest : testing::Test {
+struct PoolOwnersTest : ::testing::Test {
   Task<void> run_as(CpuAccountPtr account, std::function<void()> work) {
     CpuAccount::enter(account);
     co_await pool.run_paid(std::move(work));

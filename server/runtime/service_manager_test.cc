@@ -45,7 +45,7 @@ class ServiceManager {
 };
 
 TEST(ServiceManagerNotification, IsSentToASocketInTheFileSystem) {
-  const std::string path = testing::TempDir() + "muir-notify-" + std::to_string(::getpid());
+  const std::string path = ::testing::TempDir() + "muir-notify-" + std::to_string(::getpid());
   const ServiceManager manager(path);
 
   EXPECT_TRUE(notify_service_manager("READY=1"));

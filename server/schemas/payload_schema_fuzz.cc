@@ -1,4 +1,5 @@
 // Any bytes as a schema, as a change to a schema, as a payload and as JSON to be encoded.
+// fuzz runs: 20000
 #include <boost/json/parse.hpp>
 #include <fuzzer/FuzzedDataProvider.h>
 

@@ -14,7 +14,7 @@ namespace muir::storage {
 namespace {
 
 // What every Disk promises, shown on the kernel's files and on those in memory.
-class AnyDisk : public testing::TestWithParam<bool> {
+class AnyDisk : public ::testing::TestWithParam<bool> {
  protected:
   AnyDisk() {
     if (GetParam()) {
@@ -143,7 +143,7 @@ TEST_P(AnyDisk, ReplacesAFileAtOnce) {
   EXPECT_EQ(disk_->list(root_).get().value(), std::vector<std::string>{"f"});
 }
 
-INSTANTIATE_TEST_SUITE_P(, AnyDisk, testing::Values(true, false),
+INSTANTIATE_TEST_SUITE_P(, AnyDisk, ::testing::Values(true, false),
                          [](const auto& info) { return info.param ? "Posix" : "Faulty"; });
 
 Task<Result<std::size_t>> seven() { co_return std::size_t{7}; }
@@ -222,7 +222,7 @@ TEST(FaultyDisk, NeverMakesDurableWhatAFailedSyncDropped) {
   EXPECT_TRUE(lost);
 }
 
-class SecretFiles : public testing::Test {
+class SecretFiles : public ::testing::Test {
  protected:
   SecretFiles() {
     char name[] = "/tmp/muir-disk-XXXXXX";

@@ -13,7 +13,7 @@ namespace {
 
 using Names = std::vector<std::string>;
 
-class DryRun : public testing::Test {
+class DryRun : public ::testing::Test {
  protected:
   void SetUp() override {
     ASSERT_NE(::mkdtemp(root_.data()), nullptr);
@@ -39,7 +39,7 @@ class DryRun : public testing::Test {
     return file.write(position, parts).get().has_value();
   }
 
-  std::string root_ = testing::TempDir() + "dry-run-XXXXXX";
+  std::string root_ = ::testing::TempDir() + "dry-run-XXXXXX";
   DryRunDisk disk_;
 };
 

@@ -16,7 +16,7 @@ constexpr std::size_t kLimit = 8;
 
 ByteView bytes_of(std::string_view text) { return as_bytes(text); }
 
-void write(FileHandle& handle, std::string_view text) {
+void write_to(FileHandle& handle, std::string_view text) {
   const auto file = handle.get().get();
   ASSERT_TRUE(file) << file.error().message();
   const ByteView bytes = bytes_of(text);
@@ -66,7 +66,7 @@ TEST_F(OpenFilesTest, StaysBoundedUnderRandomUseAndLosesNothing) {
     switch (random() % 4) {
       case 0:
         expected[index] = "step " + std::to_string(100'000 + step);
-        write(handle(index), expected[index]);
+        write_to(handle(index), expected[index]);
         break;
       case 1:
         ASSERT_TRUE(sync(handle(index))) << "seed " << seed;
@@ -97,7 +97,7 @@ TEST_F(OpenFilesTest, KeepsWhatIsPinned) {
 }
 
 TEST_F(OpenFilesTest, SyncsWhatWasWrittenBeforeItIsGivenBack) {
-  for (std::size_t i = 0; i <= kLimit; ++i) write(handle(i), "written");
+  for (std::size_t i = 0; i <= kLimit; ++i) write_to(handle(i), "written");
   ASSERT_TRUE(disk.sync_directory("/dir").get());
   EXPECT_FALSE(handle(0).is_open());
   disk.crash();
@@ -105,7 +105,7 @@ TEST_F(OpenFilesTest, SyncsWhatWasWrittenBeforeItIsGivenBack) {
 }
 
 TEST_F(OpenFilesTest, PrefersFilesThatNeedNoSync) {
-  for (std::size_t i = 0; i + 1 < kLimit; ++i) write(handle(i), "written");
+  for (std::size_t i = 0; i + 1 < kLimit; ++i) write_to(handle(i), "written");
   ASSERT_TRUE(handle(kLimit - 1).get().get());
   ASSERT_TRUE(handle(kLimit).get().get());
   EXPECT_FALSE(handle(kLimit - 1).is_open());
@@ -114,7 +114,7 @@ TEST_F(OpenFilesTest, PrefersFilesThatNeedNoSync) {
 
 // The kernel tells one open file of a failed write-back, once.  Opening the file anew must not pass for success.
 TEST_F(OpenFilesTest, AFailedSyncIsRememberedByTheHandle) {
-  for (std::size_t i = 0; i < kLimit; ++i) write(handle(i), "written");
+  for (std::size_t i = 0; i < kLimit; ++i) write_to(handle(i), "written");
   disk.fail_operation(disk.operations());  // The sync of the first in line.
   ASSERT_TRUE(handle(kLimit).get().get());
   const auto failed = handle(0).get().get();
@@ -127,7 +127,7 @@ TEST_F(OpenFilesTest, AFailedSyncIsRememberedByTheHandle) {
 }
 
 TEST_F(OpenFilesTest, AHandleThatGoesTakesItsFileAlong) {
-  for (std::size_t i = 0; i < kLimit; ++i) write(handle(i), "written");
+  for (std::size_t i = 0; i < kLimit; ++i) write_to(handle(i), "written");
   handles.clear();
   EXPECT_EQ(open_files.size(), 0u);
 }
@@ -142,7 +142,7 @@ TEST_F(OpenFilesTest, WithoutDescriptorsLeftOthersAreGivenBackFirst) {
 TEST(FileHandle, KeepsItsFileOnAThreadWithoutOpenFiles) {
   FaultyDisk disk;
   FileHandle handle(disk, "file", OpenMode::create);
-  write(handle, "written");
+  write_to(handle, "written");
   handle.release_if_synced();
   EXPECT_TRUE(handle.is_open());
   ASSERT_TRUE(sync(handle));
@@ -208,7 +208,7 @@ struct SlowSync : ::testing::Test {
   SlowSync() {
     open_files.use_on_this_thread();
     old = std::make_unique<FileHandle>(disk, "old", OpenMode::create);
-    write(*old, "written");
+    write_to(*old, "written");
     tasks.spawn("open the next", open(next, &opened));
     EXPECT_FALSE(opened);
   }

@@ -11,16 +11,17 @@ namespace {
 using testing::slot_with;
 using testing::test_key;
 
-const Uuid kTopicId = Uuid::from_halves(7, 9);
+const Uuid kEncryptedTopicId = Uuid::from_halves(7, 9);
 constexpr std::string_view kSecret = "a secret value";
 
-OwnedBytes batch_of(wire::BatchOptions options = {}) {
+OwnedBytes plain_batch_of(wire::BatchOptions options = {}) {
   wire::BatchBuilder builder(options);
   EXPECT_TRUE(builder.append({1000, as_bytes("key"), as_bytes(kSecret), {}}));
   return builder.build().value();
 }
 
-LogCipher cipher_of(std::int64_t plain_end_offset = 0, const Uuid& topic_id = kTopicId, std::int32_t partition = 0) {
+LogCipher cipher_of(std::int64_t plain_end_offset = 0, const Uuid& topic_id = kEncryptedTopicId,
+                    std::int32_t partition = 0) {
   return LogCipher(slot_with(test_key()), topic_id, PartitionId{partition},
                    {.plain_end_offset = Offset{plain_end_offset}})
       .bound_to(*test_key());
@@ -102,14 +103,14 @@ TEST(LogCipher, FollowsTheDocumentedFormat) {
 }
 
 TEST(LogCipher, RestoresTheBytesOfEveryKindOfBatch) {
-  OwnedBytes plain = batch_of({.producer_id = ProducerId{3}, .is_transactional = true, .is_control = true});
+  OwnedBytes plain = plain_batch_of({.producer_id = ProducerId{3}, .is_transactional = true, .is_control = true});
   for (int codec = 0; codec <= 4; ++codec)
-    plain = joined(plain, batch_of({.compression = {static_cast<wire::CompressionType>(codec), {}}}));
+    plain = joined(plain, plain_batch_of({.compression = {static_cast<wire::CompressionType>(codec), {}}}));
   EXPECT_EQ(decrypted(cipher_of(), encrypted(plain)).value(), plain);
 }
 
 TEST(LogCipher, KeepsTheHeaderReadableAndHidesRecordsAndTheirCrc) {
-  const OwnedBytes plain = batch_of({.base_offset = Offset{42}, .producer_id = ProducerId{3}});
+  const OwnedBytes plain = plain_batch_of({.base_offset = Offset{42}, .producer_id = ProducerId{3}});
   const OwnedBytes stored = encrypted(plain);
   const auto batch = wire::BatchView::parse(stored).value();
   EXPECT_TRUE(batch.crc_is_valid());
@@ -125,7 +126,7 @@ TEST(LogCipher, KeepsTheHeaderReadableAndHidesRecordsAndTheirCrc) {
 TEST(LogCipher, RefusesEveryFlippedBitOutsideTheStoredCrc) {
   const LogCipher cipher = cipher_of();
   for (const bool is_control : {false, true}) {
-    const OwnedBytes stored = encrypted(batch_of({.is_control = is_control}));
+    const OwnedBytes stored = encrypted(plain_batch_of({.is_control = is_control}));
     for (std::size_t bit = 0; bit < 8 * stored.size(); ++bit) {
       if (bit / 8 >= 17 && bit / 8 < 21) continue;
       OwnedBytes changed = stored;
@@ -136,40 +137,40 @@ TEST(LogCipher, RefusesEveryFlippedBitOutsideTheStoredCrc) {
 }
 
 TEST(LogCipher, RefusesBatchesOfOtherPartitions) {
-  const OwnedBytes stored = encrypted(batch_of());
-  EXPECT_EQ(decrypted(cipher_of(0, kTopicId, 1), stored).error(), EncryptionErrc::not_authentic);
+  const OwnedBytes stored = encrypted(plain_batch_of());
+  EXPECT_EQ(decrypted(cipher_of(0, kEncryptedTopicId, 1), stored).error(), EncryptionErrc::not_authentic);
   EXPECT_EQ(decrypted(cipher_of(0, Uuid::from_halves(7, 8)), stored).error(), EncryptionErrc::not_authentic);
 }
 
 TEST(LogCipher, StopsBeforeAPlainBatch) {
-  const OwnedBytes first = batch_of(), injected = batch_of({.base_offset = Offset{1}});
+  const OwnedBytes first = plain_batch_of(), injected = plain_batch_of({.base_offset = Offset{1}});
   EXPECT_EQ(decrypted(cipher_of(), joined(encrypted(first), injected)).value(), first);
   EXPECT_EQ(decrypted(cipher_of(), injected).error(), EncryptionErrc::not_authentic);
 }
 
 TEST(LogCipher, AcceptsPlainBatchesOnlyBelowASignedOffset) {
-  const OwnedBytes plain = batch_of({.base_offset = Offset{4}});
+  const OwnedBytes plain = plain_batch_of({.base_offset = Offset{4}});
   EXPECT_EQ(decrypted(cipher_of(5), plain).value(), plain);
   EXPECT_EQ(decrypted(cipher_of(4), plain).error(), EncryptionErrc::not_authentic);
 
   EncryptionMetadata raised = cipher_of(4).metadata();
   raised.plain_end_offset = Offset{5};
-  EXPECT_EQ(decrypted({slot_with(test_key()), kTopicId, PartitionId{0}, raised}, plain).error(),
+  EXPECT_EQ(decrypted({slot_with(test_key()), kEncryptedTopicId, PartitionId{0}, raised}, plain).error(),
             EncryptionErrc::not_authentic);
-  const LogCipher strict(slot_with(test_key(), false), kTopicId, PartitionId{0}, cipher_of(5).metadata());
+  const LogCipher strict(slot_with(test_key(), false), kEncryptedTopicId, PartitionId{0}, cipher_of(5).metadata());
   EXPECT_EQ(decrypted(strict, plain).error(), EncryptionErrc::not_authentic);
 }
 
 TenantKeyPtr rotated_key() { return test_key('2')->with_earlier({{test_key()->id(), test_key()}}); }
 
 LogCipher rotated_cipher(const EncryptionMetadata& metadata) {
-  return LogCipher(slot_with(rotated_key()), kTopicId, PartitionId{0}, metadata).bound_to(*rotated_key());
+  return LogCipher(slot_with(rotated_key()), kEncryptedTopicId, PartitionId{0}, metadata).bound_to(*rotated_key());
 }
 
 TEST(LogCipher, WritesWithTheNewKeyAfterARotationAndNeedsBoth) {
   const LogCipher cipher = rotated_cipher(cipher_of().metadata());
   WriteKey write_key;
-  const OwnedBytes plain = batch_of(), stored = cipher.encrypt(plain, write_key).value();
+  const OwnedBytes plain = plain_batch_of(), stored = cipher.encrypt(plain, write_key).value();
   EXPECT_FALSE(test_key()->unwrap(wrapped_key_of(stored)));
   EXPECT_EQ(decrypted(cipher, joined(encrypted(plain), stored)).value(), joined(plain, plain));
   for (const char digit : {'1', '2'}) {
@@ -180,9 +181,9 @@ TEST(LogCipher, WritesWithTheNewKeyAfterARotationAndNeedsBoth) {
 
 TEST(LogCipher, SignsNoForgedOffsetInARotation) {
   EncryptionMetadata metadata = cipher_of(5).metadata();
-  EXPECT_TRUE(decrypted(rotated_cipher(metadata), batch_of()));
+  EXPECT_TRUE(decrypted(rotated_cipher(metadata), plain_batch_of()));
   metadata.plain_end_offset = Offset{6};
-  EXPECT_EQ(decrypted(rotated_cipher(metadata), batch_of()).error(), EncryptionErrc::not_authentic);
+  EXPECT_EQ(decrypted(rotated_cipher(metadata), plain_batch_of()).error(), EncryptionErrc::not_authentic);
 }
 
 }  // namespace

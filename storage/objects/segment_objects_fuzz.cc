@@ -1,3 +1,4 @@
+// fuzz runs: 4000
 #include "storage/objects/object_names.h"
 #include "storage/objects/objects_testing.h"
 #include "storage/objects/segment_manifest.h"

@@ -166,7 +166,7 @@ void QuorumSimulation::commit(NodeId id, Offset end) {
 
 namespace {
 
-class RandomQuorum : public testing::TestWithParam<int> {};
+class RandomQuorum : public ::testing::TestWithParam<int> {};
 
 // Raft's promises, under loss, reordering, duplication and crashes: one leader an epoch, one vote an epoch, and what is
 // committed is in the log of every later leader.
@@ -175,9 +175,9 @@ TEST_P(RandomQuorum, NeverLosesACommittedRecord) {
   for (std::uint64_t seed = 1; seed <= 30; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     QuorumSimulation simulation(GetParam(), seed);
-    for (int i = 0; i < 1500 && !testing::Test::HasFailure(); ++i) simulation.step();
+    for (int i = 0; i < 1500 && !::testing::Test::HasFailure(); ++i) simulation.step();
     elections += simulation.elections();
-    if (testing::Test::HasFailure()) return;
+    if (::testing::Test::HasFailure()) return;
   }
   EXPECT_GT(elections, 30u);
 }
@@ -192,11 +192,11 @@ TEST_P(RandomQuorum, RecoversWhenTheWorldDoes) {
     simulation.heal();
     for (int i = 0; i < 3000; ++i) simulation.step();
     EXPECT_LT(before, simulation.committed());
-    if (testing::Test::HasFailure()) return;
+    if (::testing::Test::HasFailure()) return;
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(Voters, RandomQuorum, testing::Values(1, 2, 3, 5));
+INSTANTIATE_TEST_SUITE_P(Voters, RandomQuorum, ::testing::Values(1, 2, 3, 5));
 
 }  // namespace
 }  // namespace muir::storage

@@ -22,7 +22,7 @@ namespace {
 
 using Words = std::map<std::string, std::string>;
 
-class Replica {
+class QuorumReplica {
  public:
   // Runs one line of a transcript and returns what came of it, an action a line.
   std::string run(const std::string& line) {
@@ -139,11 +139,11 @@ class Replica {
   std::map<NodeId, std::uint64_t> in_flight_;  // The newest request to each peer.
 };
 
-class Transcript : public testing::TestWithParam<std::string> {};
+class Transcript : public ::testing::TestWithParam<std::string> {};
 
 TEST_P(Transcript, LeadsToTheActionsWrittenDown) {
   std::ifstream file(GetParam());
-  Replica replica;
+  QuorumReplica replica;
   std::string line, commands, actual, expected;
   bool in_answer = false;
   int blocks = 0;
@@ -179,11 +179,11 @@ std::vector<std::string> transcripts() {
   return files;
 }
 
-std::string story_name(const testing::TestParamInfo<std::string>& info) {
+std::string story_name(const ::testing::TestParamInfo<std::string>& info) {
   return std::filesystem::path(info.param).stem().string();
 }
 
-INSTANTIATE_TEST_SUITE_P(Raft, Transcript, testing::ValuesIn(transcripts()), story_name);
+INSTANTIATE_TEST_SUITE_P(Raft, Transcript, ::testing::ValuesIn(transcripts()), story_name);
 
 }  // namespace
 }  // namespace muir::storage

@@ -14,7 +14,7 @@ namespace {
 
 using enum StoreError::Kind;
 
-class StoreOfFiles : public testing::Test {
+class StoreOfFiles : public ::testing::Test {
  protected:
   StoreOfFiles() { std::filesystem::create_directories(root_); }
   ~StoreOfFiles() override { std::filesystem::remove_all(root_.parent_path()); }
@@ -34,7 +34,7 @@ class StoreOfFiles : public testing::Test {
     return found;
   }
 
-  std::filesystem::path root_ = testing::TempDir() + "/" + Uuid::random().to_string() + "/root";
+  std::filesystem::path root_ = ::testing::TempDir() + "/" + Uuid::random().to_string() + "/root";
   std::shared_ptr<ObjectStore> store_ = open_file_store(root_.string() + "/");
 };
 

@@ -67,8 +67,8 @@ TEST(JavaString, CountsBytesThatAreNoUtf8AsJavaReplacesThem) {
       {"\xc3", 65533, 1, 0},
   };
   for (const Known& known : broken) {
-    EXPECT_EQ(java_hash(known.text), known.hash) << testing::PrintToString(known.text);
-    EXPECT_EQ(java_length(known.text), known.length) << testing::PrintToString(known.text);
+    EXPECT_EQ(java_hash(known.text), known.hash) << ::testing::PrintToString(known.text);
+    EXPECT_EQ(java_length(known.text), known.length) << ::testing::PrintToString(known.text);
   }
 }
 

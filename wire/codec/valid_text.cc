@@ -21,9 +21,9 @@ bool has_text(const StructTable& table) {
   });
 }
 
-class Walk {
+class TextWalk {
  public:
-  Walk(ReplacedTexts& replaced, std::size_t memory_max) : replaced_(replaced), memory_max_(memory_max) {}
+  TextWalk(ReplacedTexts& replaced, std::size_t memory_max) : replaced_(replaced), memory_max_(memory_max) {}
 
   void structure(const StructTable& table, void* object) {
     for (const FieldTable& field : table.fields) {
@@ -71,7 +71,7 @@ Result<void> replace_invalid_text(std::string_view& text, ReplacedTexts& replace
 
 Result<void> replace_invalid_text(const MessageTable& table, void* message, ReplacedTexts& replaced,
                                   std::size_t memory_max) {
-  Walk walk(replaced, memory_max);
+  TextWalk walk(replaced, memory_max);
   walk.structure(*table.body, message);
   return walk.result();
 }

@@ -81,11 +81,11 @@ void expect_records(const OwnedBytes& bytes, const std::vector<Written>& written
   EXPECT_FALSE(reader.has_next());
 }
 
-class EveryCodec : public testing::TestWithParam<CompressionType> {};
+class EveryCodec : public ::testing::TestWithParam<CompressionType> {};
 
 TEST_P(EveryCodec, ReadsBackRandomRecordsExactly) {
   const auto seed = std::random_device{}();
-  SCOPED_TRACE(testing::Message() << "seed " << seed);
+  SCOPED_TRACE(::testing::Message() << "seed " << seed);
   std::mt19937 random(seed);
   for (int round = 0; round < 30; ++round) {
     const std::vector<Written> written = random_records(random);
@@ -112,8 +112,8 @@ TEST_P(EveryCodec, ABatchWithoutRecordsHasOnlyAHeaderOfMeaning) {
 }
 
 INSTANTIATE_TEST_SUITE_P(BatchBuilder, EveryCodec,
-                         testing::Values(CompressionType::none, CompressionType::gzip, CompressionType::snappy,
-                                         CompressionType::lz4, CompressionType::zstd));
+                         ::testing::Values(CompressionType::none, CompressionType::gzip, CompressionType::snappy,
+                                           CompressionType::lz4, CompressionType::zstd));
 
 TEST(BatchBuilder, WritesEveryOptionIntoTheHeader) {
   BatchBuilder builder({.base_offset = Offset{50},

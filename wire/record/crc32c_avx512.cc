@@ -39,22 +39,22 @@ MUIR_AVX512 __m512i fold(__m512i earlier, __m512i by, __m512i later) {
                                    _mm512_clmulepi64_epi128(earlier, by, 0x11), later, kXorOfThree);
 }
 
-MUIR_AVX512 __m512i load(const std::byte* block, std::size_t index) {
+MUIR_AVX512 __m512i load_block(const std::byte* block, std::size_t index) {
   return _mm512_loadu_si512(block + index * kRegisterBytes);
 }
 
 MUIR_AVX512 std::uint32_t fold_blocks(std::uint32_t before, ByteView blocks) {
   const std::byte* block = blocks.data();
-  __m512i first = _mm512_xor_si512(load(block, 0), _mm512_set_epi64(0, 0, 0, 0, 0, 0, 0, before));
-  __m512i second = load(block, 1);
-  __m512i third = load(block, 2);
-  __m512i fourth = load(block, 3);
+  __m512i first = _mm512_xor_si512(load_block(block, 0), _mm512_set_epi64(0, 0, 0, 0, 0, 0, 0, before));
+  __m512i second = load_block(block, 1);
+  __m512i third = load_block(block, 2);
+  __m512i fourth = load_block(block, 3);
   const __m512i by_block = factors<kCrcBlockBytes>();
   for (block += kCrcBlockBytes; block != blocks.data() + blocks.size(); block += kCrcBlockBytes) {
-    first = fold(first, by_block, load(block, 0));
-    second = fold(second, by_block, load(block, 1));
-    third = fold(third, by_block, load(block, 2));
-    fourth = fold(fourth, by_block, load(block, 3));
+    first = fold(first, by_block, load_block(block, 0));
+    second = fold(second, by_block, load_block(block, 1));
+    third = fold(third, by_block, load_block(block, 2));
+    fourth = fold(fourth, by_block, load_block(block, 3));
   }
   const __m512i by_register = factors<kRegisterBytes>();
   std::array<std::uint64_t, kRegisterBytes / 8> words;

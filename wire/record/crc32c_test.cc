@@ -24,7 +24,7 @@ TEST(Crc32c, GivesThePublishedValues) {
 
 TEST(Crc32c, InstructionAndTableAgreeAtEveryLengthAndAlignment) {
   const auto seed = std::random_device{}();
-  SCOPED_TRACE(testing::Message() << "seed " << seed);
+  SCOPED_TRACE(::testing::Message() << "seed " << seed);
   std::mt19937 random(seed);
   OwnedBytes bytes(100'000);
   std::ranges::generate(bytes, [&] { return std::byte(random()); });

@@ -5,7 +5,7 @@
 namespace muir::wire {
 namespace {
 
-const char* text(RecordErrc errc) {
+const char* record_error_text(RecordErrc errc) {
   switch (errc) {
     case RecordErrc::truncated:
       return "the bytes end before the record batch does";
@@ -48,7 +48,7 @@ const char* text(RecordErrc errc) {
 class RecordCategory final : public boost::system::error_category {
  public:
   const char* name() const noexcept override { return "muir.record"; }
-  std::string message(int value) const override { return text(static_cast<RecordErrc>(value)); }
+  std::string message(int value) const override { return record_error_text(static_cast<RecordErrc>(value)); }
 };
 
 }  // namespace

@@ -60,7 +60,7 @@ struct Expected {
 
 int count(const Golden& golden) { return golden.is_large ? 90 : 4; }
 
-class GoldenBatch : public testing::TestWithParam<Golden> {};
+class GoldenBatch : public ::testing::TestWithParam<Golden> {};
 
 TEST_P(GoldenBatch, YieldsExactlyTheRecordsThatKafkaWrote) {
   const OwnedBytes bytes = load(GetParam());
@@ -127,11 +127,11 @@ TEST_P(GoldenBatch, IsWhatOurBuilderWritesOfTheSameRecords) {
 
 INSTANTIATE_TEST_SUITE_P(
     Kafka, GoldenBatch,
-    testing::Values(Golden{"none", CompressionType::none, false}, Golden{"none", CompressionType::none, true},
-                    Golden{"gzip", CompressionType::gzip, false}, Golden{"gzip", CompressionType::gzip, true},
-                    Golden{"snappy", CompressionType::snappy, false}, Golden{"snappy", CompressionType::snappy, true},
-                    Golden{"lz4", CompressionType::lz4, false}, Golden{"lz4", CompressionType::lz4, true},
-                    Golden{"zstd", CompressionType::zstd, false}, Golden{"zstd", CompressionType::zstd, true}));
+    ::testing::Values(Golden{"none", CompressionType::none, false}, Golden{"none", CompressionType::none, true},
+                      Golden{"gzip", CompressionType::gzip, false}, Golden{"gzip", CompressionType::gzip, true},
+                      Golden{"snappy", CompressionType::snappy, false}, Golden{"snappy", CompressionType::snappy, true},
+                      Golden{"lz4", CompressionType::lz4, false}, Golden{"lz4", CompressionType::lz4, true},
+                      Golden{"zstd", CompressionType::zstd, false}, Golden{"zstd", CompressionType::zstd, true}));
 
 }  // namespace
 }  // namespace muir::wire

@@ -31,7 +31,7 @@ void for_each_version(const std::function<void(const MessageTable&, std::int16_t
     for (std::int16_t version = table->versions.min; version <= table->versions.max; ++version) {
       SCOPED_TRACE(std::string(table->name) + " version " + std::to_string(version));
       check(*table, version);
-      if (testing::Test::HasFailure()) return;
+      if (::testing::Test::HasFailure()) return;
     }
 }
 

@@ -30,7 +30,7 @@ const ByKey& by_key() {
   return index;
 }
 
-const MessageTable* at(const std::array<const MessageTable*, kKeysMax>& messages, std::int64_t key) {
+const MessageTable* table_at(const std::array<const MessageTable*, kKeysMax>& messages, std::int64_t key) {
   return key < 0 || key >= static_cast<std::int64_t>(kKeysMax) ? nullptr : messages[static_cast<std::size_t>(key)];
 }
 
@@ -42,11 +42,11 @@ const MessageTable* find_message(std::string_view name) {
   return found == messages.end() ? nullptr : *found;
 }
 
-const MessageTable* find_request(ApiKey key) { return at(by_key().requests, static_cast<std::int16_t>(key)); }
+const MessageTable* find_request(ApiKey key) { return table_at(by_key().requests, static_cast<std::int16_t>(key)); }
 
-const MessageTable* find_response(ApiKey key) { return at(by_key().responses, static_cast<std::int16_t>(key)); }
+const MessageTable* find_response(ApiKey key) { return table_at(by_key().responses, static_cast<std::int16_t>(key)); }
 
-const MessageTable* find_metadata_record(std::uint32_t type) { return at(by_key().metadata_records, type); }
+const MessageTable* find_metadata_record(std::uint32_t type) { return table_at(by_key().metadata_records, type); }
 
 Result<std::int16_t> request_header_version(ApiKey key, std::int16_t version) {
   const MessageTable* request = find_request(key);

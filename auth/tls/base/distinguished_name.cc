@@ -50,7 +50,7 @@ bool is_text(const ASN1_STRING* value) {
   }
 }
 
-bool is_blank(char c) { return c == ' ' || c == '\r'; }
+bool is_name_padding(char c) { return c == ' ' || c == '\r'; }
 
 // A NUL, which would end the name for whoever reads it as a C string, is spelled out.
 std::string escape(std::string_view text) {
@@ -64,8 +64,8 @@ std::string escape(std::string_view text) {
       escaped.push_back(c);
   }
   std::size_t lead = 0, trail = escaped.size();
-  while (lead < escaped.size() && is_blank(escaped[lead])) ++lead;
-  while (trail > lead && is_blank(escaped[trail - 1])) --trail;
+  while (lead < escaped.size() && is_name_padding(escaped[lead])) ++lead;
+  while (trail > lead && is_name_padding(escaped[trail - 1])) --trail;
   std::string out;
   for (std::size_t i = 0; i < escaped.size(); ++i) {
     if (i < lead || i >= trail) out.push_back('\\');

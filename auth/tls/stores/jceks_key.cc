@@ -12,12 +12,12 @@
 namespace muir::auth {
 namespace {
 
-constexpr std::size_t kSaltBytes = 8;
+constexpr std::size_t kKeySaltBytes = 8;
 constexpr std::size_t kMd5Bytes = 16;
 constexpr std::size_t kKeyBytes = 24;       // Of the two digests; the initialization vector follows.
 constexpr long kIterationsMax = 5'000'000;  // As Java's.
 
-using Salt = std::array<std::byte, kSaltBytes>;
+using Salt = std::array<std::byte, kKeySaltBytes>;
 using Derived = std::array<std::byte, 2 * kMd5Bytes>;
 using ParametersPtr = std::unique_ptr<PBEPARAM, FreeWith<PBEPARAM_free>>;
 
@@ -31,13 +31,13 @@ OwnedBytes low_bits(std::string_view password) {
 
 // Each half of the salt is hashed together with the password, over and over.
 Derived derive(Salt salt, ByteView password, long iterations) {
-  const auto half = salt.begin() + kSaltBytes / 2;
+  const auto half = salt.begin() + kKeySaltBytes / 2;
   if (std::equal(salt.begin(), half, half)) std::reverse(salt.begin(), half);
   const std::unique_ptr<EVP_MD_CTX, FreeWith<EVP_MD_CTX_free>> context(::EVP_MD_CTX_new());
   Derived derived{};
   for (std::size_t i = 0; i < 2; ++i) {
     std::byte* const digest = derived.data() + i * kMd5Bytes;
-    ByteView hashed(salt.data() + i * kSaltBytes / 2, kSaltBytes / 2);
+    ByteView hashed(salt.data() + i * kKeySaltBytes / 2, kKeySaltBytes / 2);
     for (long round = 0; round < iterations; ++round) {
       ::EVP_DigestInit_ex(context.get(), ::EVP_md5(), nullptr);
       ::EVP_DigestUpdate(context.get(), hashed.data(), hashed.size());
@@ -71,11 +71,12 @@ OwnedBytes unprotect_jceks_key(const X509_ALGOR& algorithm, ByteView encrypted, 
   const ParametersPtr parameters(
       static_cast<PBEPARAM*>(::ASN1_TYPE_unpack_sequence(ASN1_ITEM_rptr(PBEPARAM), algorithm.parameter)));
   ::ERR_clear_error();
-  if (!parameters || ::ASN1_STRING_length(parameters->salt) != static_cast<int>(kSaltBytes)) return {};
+  if (!parameters || ::ASN1_STRING_length(parameters->salt) != static_cast<int>(kKeySaltBytes)) return {};
   const long iterations = ::ASN1_INTEGER_get(parameters->iter);
   if (iterations < 1 || iterations > kIterationsMax) return {};
   Salt salt{};
-  std::copy_n(reinterpret_cast<const std::byte*>(::ASN1_STRING_get0_data(parameters->salt)), kSaltBytes, salt.begin());
+  std::copy_n(reinterpret_cast<const std::byte*>(::ASN1_STRING_get0_data(parameters->salt)), kKeySaltBytes,
+              salt.begin());
   Derived derived = derive(salt, low_bits(password), iterations);
   OwnedBytes plain = decrypt(derived, encrypted);
   ::OPENSSL_cleanse(derived.data(), derived.size());

@@ -25,11 +25,11 @@ constexpr std::uint32_t kSecretKeyTag = 3;  // In JCEKS only: a serialized Java 
 constexpr std::uint32_t kEntriesMax = 100'000;
 constexpr std::uint32_t kStoredChainMax = 1'000;
 
-using Digest = std::array<std::byte, kDigestBytes>;
+using StoreDigest = std::array<std::byte, kDigestBytes>;
 
 // SHA-1 over pieces, one after the other.
-Digest sha1(std::initializer_list<ByteView> pieces) {
-  Digest digest{};
+StoreDigest sha1(std::initializer_list<ByteView> pieces) {
+  StoreDigest digest{};
   const std::unique_ptr<EVP_MD_CTX, FreeWith<EVP_MD_CTX_free>> context(::EVP_MD_CTX_new());
   ::EVP_DigestInit_ex(context.get(), ::EVP_sha1(), nullptr);
   for (const ByteView piece : pieces) ::EVP_DigestUpdate(context.get(), piece.data(), piece.size());
@@ -37,7 +37,7 @@ Digest sha1(std::initializer_list<ByteView> pieces) {
   return digest;
 }
 
-struct Header {
+struct StoreHeader {
   std::uint32_t version = 0;
   std::uint32_t entries = 0;
 };
@@ -80,7 +80,7 @@ TlsResult<KeyPtr> open_key(ByteView der, std::string_view alias, std::string_vie
   return key;
 }
 
-TlsResult<> read_key_entry(StoreCursor& cursor, const Header& header, const Password& password, std::string alias,
+TlsResult<> read_key_entry(StoreCursor& cursor, const StoreHeader& header, const Password& password, std::string alias,
                            StoreContents& contents) {
   KeyEntry entry;
   entry.alias = std::move(alias);
@@ -103,7 +103,7 @@ TlsResult<> read_key_entry(StoreCursor& cursor, const Header& header, const Pass
   return {};
 }
 
-TlsResult<> read_certificate_entry(StoreCursor& cursor, const Header& header, StoreContents& contents) {
+TlsResult<> read_certificate_entry(StoreCursor& cursor, const StoreHeader& header, StoreContents& contents) {
   cursor.skip(8);  // When it was made.
   auto certificate = read_certificate(cursor, header.version);
   if (!certificate) return certificate.error();
@@ -111,7 +111,7 @@ TlsResult<> read_certificate_entry(StoreCursor& cursor, const Header& header, St
   return {};
 }
 
-TlsResult<> read_entry(StoreCursor& cursor, const Header& header, std::uint32_t tag, const Password& key_password,
+TlsResult<> read_entry(StoreCursor& cursor, const StoreHeader& header, std::uint32_t tag, const Password& key_password,
                        std::string alias, StoreContents& contents) {
   switch (tag) {
     case kKeyTag:
@@ -130,7 +130,7 @@ TlsResult<> read_entry(StoreCursor& cursor, const Header& header, std::uint32_t 
 TlsResult<StoreContents> read_entries(ByteView body, const Password& key_password) {
   StoreCursor cursor(body);
   cursor.skip(4);  // The magic.
-  const Header header{cursor.number(), cursor.number()};
+  const StoreHeader header{cursor.number(), cursor.number()};
   if (cursor.has_failed() || header.entries > kEntriesMax) return broken();
   if (header.version != 1 && header.version != 2)
     return TlsError{fmt::format("the JKS store has version {}: only versions 1 and 2 are supported", header.version)};
@@ -161,14 +161,14 @@ OwnedBytes unprotect_jks_key(ByteView protected_key, std::string_view password) 
   if (protected_key.size() < 2 * kDigestBytes) return {};
   const OwnedBytes secret = to_utf16(password);
   const ByteView encrypted = protected_key.subspan(kDigestBytes, protected_key.size() - 2 * kDigestBytes);
-  Digest block{};
+  StoreDigest block{};
   std::copy_n(protected_key.begin(), kDigestBytes, block.begin());  // The salt.
   OwnedBytes plain(encrypted.size());
   for (std::size_t i = 0; i < encrypted.size(); ++i) {
     if (i % kDigestBytes == 0) block = sha1({secret, block});
     plain[i] = encrypted[i] ^ block[i % kDigestBytes];
   }
-  const Digest check = sha1({secret, plain});
+  const StoreDigest check = sha1({secret, plain});
   if (::CRYPTO_memcmp(check.data(), protected_key.last(kDigestBytes).data(), kDigestBytes) != 0) return {};
   return plain;
 }
@@ -177,7 +177,7 @@ TlsResult<StoreContents> read_jks(ByteView file, const Password& store_password,
   if ((!is_jks(file) && !is_jceks(file)) || file.size() < 4 + kDigestBytes) return broken();
   const ByteView body = file.first(file.size() - kDigestBytes);
   if (store_password) {
-    const Digest digest = sha1({to_utf16(*store_password), as_bytes(kWhitener), body});
+    const StoreDigest digest = sha1({to_utf16(*store_password), as_bytes(kWhitener), body});
     if (::CRYPTO_memcmp(digest.data(), file.last(kDigestBytes).data(), kDigestBytes) != 0)
       return TlsError{"the JKS store was tampered with, or its password is wrong"};
   }

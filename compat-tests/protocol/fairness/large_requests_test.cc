@@ -1,3 +1,9 @@
+// test compat/large-requests tier=deep seconds=600 cpus=1: {broker} run --set muir.shards=1 --set
+//   message.max.bytes=200000000 --set socket.request.max.bytes=200000000 --set
+//   muir.queued.principal.request.max.bytes=400000000 --set muir.decoded.request.max.bytes=300000000 --set
+//   authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer --set super.users=User:ANONYMOUS --
+//   {build}/large_requests_test
+
 // Sends each API its largest usual request while another client produces small records.  Prints how long that client
 // waited, and how much processor time the broker's shard spent meanwhile.
 #include <chrono>

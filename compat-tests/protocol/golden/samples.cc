@@ -1,3 +1,6 @@
+// test compat/golden tier=first seconds=240: {root}/compat-tests/protocol/golden/against-kafka muir.compat.Golden --
+//   {build}/golden_samples 20261123 12
+
 // Prints messages for Apache Kafka's own serializers to judge: `golden_samples SEED COUNT`.
 // A line each: schema, version, whether it carries unknown tags, bytes in hex, Kafka's JSON, the same without records.
 // Before it is printed, each has been read back by our own codec, and encodes to the same bytes again.

@@ -1,3 +1,8 @@
+// test compat/drift tier=first seconds=60: {root}/compat-tests/protocol/golden/against-kafka muir.compat.Drift --
+//   {build}/golden_schemas
+// test compat/drift/self tier=deep seconds=60: {root}/compat-tests/protocol/golden/against-kafka muir.compat.Drift
+//   --self-test -- {build}/golden_schemas
+
 // Prints every schema as our tables have it, for the drift test to hold against Apache Kafka's: a line a message and a
 // line a field, with the path of the field, the versions that carry it, may carry null, carry it tagged, its tag,
 // default, whether it may be dropped, and what it names.

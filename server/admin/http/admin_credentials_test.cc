@@ -13,7 +13,7 @@ namespace {
 constexpr const char* kAlice = "Basic YWxpY2U6YQ==";  // alice:a
 
 TEST(AdminCredentials, FollowTheFileAndSurviveAnInvalidOne) {
-  const std::string file = testing::TempDir() + Uuid::random().to_string();
+  const std::string file = ::testing::TempDir() + Uuid::random().to_string();
   ManualClock clock;
   std::ofstream(file) << "alice=a\n";
   AdminCredentials credentials(std::nullopt, file, clock);

@@ -13,7 +13,7 @@
 namespace muir::server {
 namespace {
 
-class HttpServerTest : public testing::Test {
+class HttpServerTest : public ::testing::Test {
  protected:
   void start(HttpHandler handler) {
     ASSERT_TRUE(credentials_.open());

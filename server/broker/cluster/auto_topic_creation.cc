@@ -20,7 +20,7 @@ Int explicit_or(const BrokerConfig& config, std::string_view key, Int value, Int
 using CreatableTopic = wire::CreateTopicsRequest::CreatableTopic;
 using ConfigValues = std::forward_list<std::string>;  // The values that a request refers to.
 
-void set(CreatableTopic& topic, std::string_view name, std::string_view value) {
+void set_topic_config(CreatableTopic& topic, std::string_view name, std::string_view value) {
   auto& config = topic.configs.emplace_back();
   config.name = name;
   config.value = value;
@@ -31,30 +31,34 @@ void set(CreatableTopic& topic, std::string_view name, std::string_view value) {
 void describe_offsets_topic(const BrokerConfig& config, ConfigValues& values, CreatableTopic& topic) {
   topic.num_partitions = config.offsets_topic_num_partitions;
   topic.replication_factor = config.offsets_topic_replication_factor;
-  set(topic, "compression.type", "producer");
-  set(topic, "cleanup.policy", "compact");
-  set(topic, "segment.bytes", values.emplace_front(std::to_string(config.offsets_topic_segment_bytes)));
+  set_topic_config(topic, "compression.type", "producer");
+  set_topic_config(topic, "cleanup.policy", "compact");
+  set_topic_config(topic, "segment.bytes", values.emplace_front(std::to_string(config.offsets_topic_segment_bytes)));
 }
 
 void describe_transaction_state_topic(const BrokerConfig& config, ConfigValues& values, CreatableTopic& topic) {
   topic.num_partitions = config.transaction_state_log_num_partitions;
   topic.replication_factor = config.transaction_state_log_replication_factor;
-  set(topic, "compression.type", "uncompressed");
-  set(topic, "cleanup.policy", "compact");
-  set(topic, "min.insync.replicas", values.emplace_front(std::to_string(config.transaction_state_log_min_isr)));
-  set(topic, "segment.bytes", values.emplace_front(std::to_string(config.transaction_state_log_segment_bytes)));
-  set(topic, "unclean.leader.election.enable", "false");
+  set_topic_config(topic, "compression.type", "uncompressed");
+  set_topic_config(topic, "cleanup.policy", "compact");
+  set_topic_config(topic, "min.insync.replicas",
+                   values.emplace_front(std::to_string(config.transaction_state_log_min_isr)));
+  set_topic_config(topic, "segment.bytes",
+                   values.emplace_front(std::to_string(config.transaction_state_log_segment_bytes)));
+  set_topic_config(topic, "unclean.leader.election.enable", "false");
 }
 
 // It is not compacted: the share coordinator deletes the records that it no longer needs.
 void describe_share_state_topic(const BrokerConfig& config, ConfigValues& values, CreatableTopic& topic) {
   topic.num_partitions = config.share_coordinator_state_topic_num_partitions;
   topic.replication_factor = config.share_coordinator_state_topic_replication_factor;
-  set(topic, "compression.type", "producer");
-  set(topic, "cleanup.policy", "delete");
-  set(topic, "retention.ms", "-1");
-  set(topic, "min.insync.replicas", values.emplace_front(std::to_string(config.share_coordinator_state_topic_min_isr)));
-  set(topic, "segment.bytes", values.emplace_front(std::to_string(config.share_coordinator_state_topic_segment_bytes)));
+  set_topic_config(topic, "compression.type", "producer");
+  set_topic_config(topic, "cleanup.policy", "delete");
+  set_topic_config(topic, "retention.ms", "-1");
+  set_topic_config(topic, "min.insync.replicas",
+                   values.emplace_front(std::to_string(config.share_coordinator_state_topic_min_isr)));
+  set_topic_config(topic, "segment.bytes",
+                   values.emplace_front(std::to_string(config.share_coordinator_state_topic_segment_bytes)));
 }
 
 }  // namespace

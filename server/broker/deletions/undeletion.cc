@@ -32,8 +32,8 @@ const PartitionRegistration* source_partition(const MetadataImage& image, const 
   return source == nullptr ? nullptr : source->partition(index);
 }
 
-Task<void> survey_broker(Links& calls, NodeId broker, std::int64_t epoch, const KeptLogsQuery& query,
-                         KeptSurvey& survey) {
+Task<void> survey_kept_logs(Links& calls, NodeId broker, std::int64_t epoch, const KeptLogsQuery& query,
+                            KeptSurvey& survey) {
   const std::chrono::seconds timeout{query.prepares ? 20 : 5};
   const LinkReply reply = co_await calls.call(broker, deletion_call(kKeptLogsVerb, query), timeout);
   std::vector<KeptLog> logs;
@@ -125,7 +125,8 @@ Task<std::vector<ReturnPlan>> plan_returns(Links& calls, const std::vector<Delet
   const MetadataImagePtr image = calls.image();
   TaskGroup asking;
   for (const auto& [id, broker] : image->cluster.brokers())
-    if (broker->is_active()) asking.spawn("ask for kept logs", survey_broker(calls, id, broker->epoch, query, survey));
+    if (broker->is_active())
+      asking.spawn("ask for kept logs", survey_kept_logs(calls, id, broker->epoch, query, survey));
   co_await asking.close();
   std::vector<ReturnPlan> plans;
   plans.reserve(notes.size());

@@ -37,7 +37,7 @@ Task<Result<bool>> append_at(Partition& partition, Offset end, MutableByteView b
   co_return true;
 }
 
-OwnedBytes batch_of(const std::vector<RegistryRecord>& records, std::int64_t now_ms) {
+OwnedBytes registry_batch_of(const std::vector<RegistryRecord>& records, std::int64_t now_ms) {
   wire::BatchBuilder builder({});
   for (const RegistryRecord& one : records)
     CHECK(builder.append({now_ms, as_bytes(one.key), one.value ? std::optional(as_bytes(*one.value)) : std::nullopt}));
@@ -152,7 +152,7 @@ Task<RegistryResult<RegistryReply>> RegistryWriter::commit(LoadedRegistry& regis
   OwnedBytes batch;
   const std::function<void()> decide = [&] {
     decision = decide_registry_call(*reading.view, wanted, {});
-    batch = batch_of(decision.records, services_.clock.wall_ms());
+    batch = registry_batch_of(decision.records, services_.clock.wall_ms());
   };
   co_await registry.run_for_owner(decide);
   if (decision.records.empty()) co_return decision.reply;

@@ -66,7 +66,7 @@ AcknowledgeResult check_owner(const RecordRun& run, std::string_view member_id) 
 }
 
 // Appends the durable part of a run's state.  A delivery in progress is not part of it.
-void append_stored(const RecordRun& run, std::vector<ShareStateBatch>& batches) {
+void append_state_batch(const RecordRun& run, std::vector<ShareStateBatch>& batches) {
   ShareStateBatch batch{run.offsets.first.value, run.offsets.end.value - 1, static_cast<std::int8_t>(run.state),
                         run.delivery_count};
   if (run.state == DeliveryState::acquired) {
@@ -260,7 +260,7 @@ ShareState InFlightRecords::begin_write() {
     if (run.is_finished()) finished += run.offsets.size();
     if (run.durability != Durability::changed) continue;
     run.durability = Durability::being_written;
-    append_stored(run, update.batches);
+    append_state_batch(run, update.batches);
   }
   update.delivery_complete_count =
       static_cast<std::int32_t>(std::min<std::int64_t>(finished, std::numeric_limits<std::int32_t>::max()));

@@ -15,7 +15,7 @@ namespace {
 
 using wire::ErrorCode;
 
-constexpr std::chrono::milliseconds kWriteRetryPause{200};
+constexpr std::chrono::milliseconds kStateRetryPause{200};
 constexpr std::int64_t kDeadLettersPerWriteMax = 1000;
 
 Instant now() { return Shard::current()->clock().now(); }
@@ -305,7 +305,7 @@ Task<void> SharePartition::write_changes([[maybe_unused]] std::shared_ptr<ShareP
     if (error != ErrorCode::NONE && error != ErrorCode::COORDINATOR_NOT_AVAILABLE) close();
     changed();
     complete_all(waiting, {error, result.message});
-    if (error != ErrorCode::NONE && !is_closed_) co_await sleep_until(now() + kWriteRetryPause);
+    if (error != ErrorCode::NONE && !is_closed_) co_await sleep_until(now() + kStateRetryPause);
   }
   is_writing_ = false;
   complete_all(std::exchange(awaiting_write_, {}), {ErrorCode::NOT_LEADER_OR_FOLLOWER, {}});

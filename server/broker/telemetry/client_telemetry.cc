@@ -18,7 +18,7 @@ constexpr std::size_t kClientIdBytesMax = 256;
 constexpr std::size_t kPrincipalBytesMax = 1024;
 constexpr std::size_t kInstanceBytes = 384;  // The memory of each, without its texts.
 constexpr std::size_t kSeriesBytes = 144;
-constexpr std::chrono::milliseconds kSweepInterval{100};
+constexpr std::chrono::milliseconds kInstanceSweepInterval{100};
 
 std::string as_name(std::string_view text) {
   const auto is_allowed = [](char c) {
@@ -95,7 +95,7 @@ ClientTelemetry::Scope& ClientTelemetry::scope_of(const Client& client) {
 // Frees the memory of silent and deleted tenants, also if nobody reads the metrics.
 void ClientTelemetry::sweep_next_scope(Instant now) {
   if (now < next_sweep_ || scopes_.empty()) return;
-  next_sweep_ = now + kSweepInterval;
+  next_sweep_ = now + kInstanceSweepInterval;
   auto scope = scopes_.upper_bound(last_swept_);
   if (scope == scopes_.end()) scope = scopes_.begin();
   last_swept_ = scope->first;

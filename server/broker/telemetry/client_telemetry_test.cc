@@ -6,8 +6,8 @@
 namespace muir::server {
 namespace {
 
-using testing::HasSubstr;
-using testing::Not;
+using ::testing::HasSubstr;
+using ::testing::Not;
 using wire::ErrorCode;
 
 constexpr Instant kStart{std::chrono::hours(1)};

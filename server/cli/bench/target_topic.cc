@@ -21,7 +21,7 @@ namespace {
 using std::chrono::milliseconds;
 using wire::ErrorCode;
 
-constexpr milliseconds kTimeout{30'000};
+constexpr milliseconds kTopicTimeout{30'000};
 constexpr milliseconds kRetry{2};
 
 ClientResult<> create_topic(BrokerClient& client, const Workload& workload) {
@@ -30,7 +30,7 @@ ClientResult<> create_topic(BrokerClient& client, const Workload& workload) {
   topic.name = workload.topic;
   topic.num_partitions = workload.create_partitions;
   topic.replication_factor = workload.replication_factor;
-  request.timeout_ms = static_cast<std::int32_t>(kTimeout.count());
+  request.timeout_ms = static_cast<std::int32_t>(kTopicTimeout.count());
   const auto response = client.call<wire::CreateTopicsResponse>(request);
   if (!response) return response.error();
   if (response->topics.size() != 1) return client_error("CreateTopics: expected one response for one topic");
@@ -56,7 +56,7 @@ ClientResult<std::optional<TargetTopic>> describe_topic(BrokerClient& client, co
 }
 
 ClientResult<TargetTopic> await_topic(BrokerClient& client, const Workload& workload) {
-  const RetryTimer timer(workload.create_partitions > 0 ? kTimeout : milliseconds(0), kRetry);
+  const RetryTimer timer(workload.create_partitions > 0 ? kTopicTimeout : milliseconds(0), kRetry);
   for (;;) {
     auto topic = describe_topic(client, workload.topic);
     if (!topic) return topic.error();
@@ -83,7 +83,7 @@ ClientResult<bool> list_offsets(BrokerClient& client, TargetTopic& topic, std::i
                                 Offset TargetTopic::Partition::* member) {
   wire::ListOffsetsRequest request;
   request.replica_id = -1;
-  request.timeout_ms = static_cast<std::int32_t>(kTimeout.count());
+  request.timeout_ms = static_cast<std::int32_t>(kTopicTimeout.count());
   auto& asked = request.topics.emplace_back();
   asked.name = topic.name;
   for (const auto& partition : topic.partitions) {
@@ -110,7 +110,7 @@ ClientResult<bool> list_offsets(BrokerClient& client, TargetTopic& topic, std::i
 
 ClientResult<> await_offsets(BrokerClient& client, TargetTopic& topic, std::int64_t timestamp,
                              Offset TargetTopic::Partition::* member) {
-  for (const RetryTimer timer(kTimeout, kRetry); !timer.is_expired(); timer.back_off()) {
+  for (const RetryTimer timer(kTopicTimeout, kRetry); !timer.is_expired(); timer.back_off()) {
     const auto listed = list_offsets(client, topic, timestamp, member);
     if (!listed) return listed.error();
     if (*listed) return {};
@@ -153,7 +153,7 @@ ClientResult<TargetTopic> prepare_topic(BrokerClient& client, const Workload& wo
 ClientResult<> delete_topic(BrokerClient& client, const TargetTopic& topic) {
   wire::DeleteTopicsRequest request;
   request.topics.emplace_back().name = topic.name;
-  request.timeout_ms = static_cast<std::int32_t>(kTimeout.count());
+  request.timeout_ms = static_cast<std::int32_t>(kTopicTimeout.count());
   const auto response = client.call<wire::DeleteTopicsResponse>(request);
   if (!response) return response.error();
   if (response->responses.size() == 1 && response->responses.front().error_code == ErrorCode::NONE) return {};
@@ -164,7 +164,7 @@ ClientResult<ProducerIdentity> init_producer_id(BrokerClient& client) {
   wire::InitProducerIdRequest request;
   request.transactional_id = std::nullopt;
   request.transaction_timeout_ms = 60'000;
-  const RetryTimer timer(kTimeout, kRetry);
+  const RetryTimer timer(kTopicTimeout, kRetry);
   for (;;) {
     const auto response = client.call<wire::InitProducerIdResponse>(request);
     if (!response) return response.error();

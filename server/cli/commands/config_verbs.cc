@@ -37,7 +37,7 @@ struct ConfigOptions {
   }
 };
 
-JsonResult describe(ClusterConnection& cluster, const ConfigOptions& options) {
+JsonResult describe_settings(ClusterConnection& cluster, const ConfigOptions& options) {
   const auto resource = options.resource();
   if (!resource) return resource.error();
   return describe_configs(cluster, *resource,
@@ -152,7 +152,8 @@ void add_config_verbs(Verbs& verbs, const Command& config, const Command& own_op
   };
   add_with_resource({"describe", "Show the configuration of a topic, a broker, a group or client metrics",
                      "muir config describe --topic orders --all",
-                     [options](ClusterConnection& cluster) { return describe(cluster, *options); }, show_configs})
+                     [options](ClusterConnection& cluster) { return describe_settings(cluster, *options); },
+                     show_configs})
       .add_flag("--all", options->shows_all, "Also show inherited values and defaults");
   add_with_resource({"set", "Set configuration keys in a running cluster",
                      "muir config set --topic orders retention.ms=86400000",

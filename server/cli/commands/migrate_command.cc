@@ -52,7 +52,7 @@ std::string_view stop_verdict(const json::value& result) {
   return is_safe.as_bool() ? " It is safe to stop the node now." : " It is not safe to stop the node now.";
 }
 
-std::string text_of(const json::value& result) {
+std::string report_text_of(const json::value& result) {
   Report report(output_has_colors());
   json::array working;
   std::map<std::string, int> counts;
@@ -121,7 +121,7 @@ int MigrateCommand::run() const {
 
   const json::value result =
       migration::check_migration({file_, overrides_, env_config_}, target->is_named() ? &cluster : nullptr);
-  if (!write_output(is_json_ ? report_as_json(result) : text_of(result)))
+  if (!write_output(is_json_ ? report_as_json(result) : report_text_of(result)))
     return fail("Failed to write the result: " + last_system_error().message());
   return result.at("would_start").as_bool() ? Verbs::kDone : Verbs::kRefused;
 }

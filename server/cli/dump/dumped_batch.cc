@@ -13,7 +13,7 @@ constexpr std::string_view kCodecNames[] = {"none", "gzip", "snappy", "lz4", "zs
 
 std::string_view codec_name(wire::CompressionType type) { return kCodecNames[static_cast<std::size_t>(type)]; }
 
-std::int64_t size_of(const wire::NullableBytes& bytes) { return bytes ? std::ssize(*bytes) : -1; }
+std::int64_t dumped_size_of(const wire::NullableBytes& bytes) { return bytes ? std::ssize(*bytes) : -1; }
 
 std::string header_keys(const wire::RecordView& record) {
   std::vector<std::string> keys;
@@ -76,7 +76,7 @@ std::string DumpedBatch::describe(std::int64_t position) const {
 
 std::string DumpedBatch::describe(const wire::RecordView& record) const {
   return fmt::format("| offset: {} {}: {} keySize: {} valueSize: {}", record.offset.value, timestamp_type(),
-                     record.timestamp, size_of(record.key), size_of(record.value));
+                     record.timestamp, dumped_size_of(record.key), dumped_size_of(record.value));
 }
 
 DumpError DumpedBatch::unreadable(const Error& error) const {

@@ -129,7 +129,7 @@ DumpResult<> verify_time_index(const FileDump& dump, DumpedFile& segment, const 
   return {};
 }
 
-std::string describe(const wire::ProducerSnapshot::ProducerEntry& producer) {
+std::string describe_producer(const wire::ProducerSnapshot::ProducerEntry& producer) {
   const std::int64_t open_since = producer.current_txn_first_offset;
   std::string line =
       fmt::format("producerId: {} producerEpoch: {} coordinatorEpoch: {} currentTxnFirstOffset: {} lastTimestamp: {}",
@@ -209,7 +209,7 @@ DumpResult<> dump_producer_snapshot(const FileDump& dump) {
     fmt::print(stderr, "Snapshot is corrupt (CRC is no longer valid). Stored crc: {}. Computed crc: {}\n", snapshot.crc,
                crc);
   } else {
-    for (const auto& producer : snapshot.producer_entries) print_dump_line(describe(producer));
+    for (const auto& producer : snapshot.producer_entries) print_dump_line(describe_producer(producer));
   }
   return {};
 }

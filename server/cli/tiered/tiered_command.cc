@@ -44,7 +44,7 @@ ConfigResult<TieredStore> open_configured_store(const ConfigResult<LoadedConfigu
   return open_tiered_store(loaded->config);
 }
 
-void show_findings(const boost::json::value& result, Report& report) {
+void show_store_findings(const boost::json::value& result, Report& report) {
   const boost::json::value& missing = result.at("missing");
   const boost::json::value& orphaned = result.at("orphaned");
   for (const char* const list : {"missing", "unlisted"}) {
@@ -69,7 +69,7 @@ void show_findings(const boost::json::value& result, Report& report) {
 }
 
 void show_store_result(const boost::json::value& result, Report& report) {
-  if (result.as_object().contains("missing")) show_findings(result, report);
+  if (result.as_object().contains("missing")) show_store_findings(result, report);
   if (const auto* const outcome = result.as_object().if_contains("outcome")) report.add_sentence(cell_text(*outcome));
 }
 

@@ -164,7 +164,7 @@ std::size_t racks_of(const ClusterLoad& load, const std::vector<BrokerId>& repli
 
 TEST(Planner, KeepsItsRulesAndIsStableOnRandomClusters) {
   for (unsigned seed = 0; seed < 500; ++seed) {
-    SCOPED_TRACE(testing::Message() << "seed " << seed);
+    SCOPED_TRACE(::testing::Message() << "seed " << seed);
     std::mt19937 random(seed);
     const ClusterLoad load = random_cluster(random);
     const Plan plan = plan_balance(load, kTolerance);

@@ -12,7 +12,7 @@
 namespace muir::server {
 namespace {
 
-using testing::HasSubstr;
+using ::testing::HasSubstr;
 
 TEST(Dialer, InterruptEndsTheWaitForASilentBroker) {
   const OwnedFd listener(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));

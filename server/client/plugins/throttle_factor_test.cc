@@ -5,7 +5,7 @@
 namespace muir::server {
 namespace {
 
-class ThrottleFactorTest : public testing::Test {
+class ThrottleFactorTest : public ::testing::Test {
  protected:
   ThrottleFactorTest() {
     config.available_bytes_min = 100;

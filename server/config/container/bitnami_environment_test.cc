@@ -17,7 +17,7 @@ using ::testing::Key;
 using ::testing::Not;
 using ::testing::Pair;
 
-constexpr const char* kPlain = "org.apache.kafka.common.security.plain.PlainLoginModule required";
+constexpr const char* kPlainModule = "org.apache.kafka.common.security.plain.PlainLoginModule required";
 constexpr const char* kScram = "org.apache.kafka.common.security.scram.ScramLoginModule required";
 
 EnvironmentSettings read_bitnami(const Environment& environment, const ConfigMap& files = {}) {
@@ -87,10 +87,10 @@ TEST(BitnamiEnvironment, MakesUsersForPlainAndScram) {
                                                      {"KAFKA_CFG_SASL_ENABLED_MECHANISMS", "PLAIN,SCRAM-SHA-256"}}));
   const ConfigMap keys = *parse_properties(settings.lines.text());
   const std::string users = R"( user_alice="a\"\\" user_bob="b")";
-  EXPECT_THAT(keys, Contains(Pair("listener.name.client.plain.sasl.jaas.config", kPlain + users + ";")));
-  EXPECT_THAT(keys, Contains(Pair(
-                        "listener.name.internal.plain.sasl.jaas.config",
-                        std::string(kPlain) + R"( username="broker" password="c")" + users + R"( user_broker="c";)")));
+  EXPECT_THAT(keys, Contains(Pair("listener.name.client.plain.sasl.jaas.config", kPlainModule + users + ";")));
+  EXPECT_THAT(keys, Contains(Pair("listener.name.internal.plain.sasl.jaas.config",
+                                  std::string(kPlainModule) + R"( username="broker" password="c")" + users +
+                                      R"( user_broker="c";)")));
   EXPECT_THAT(keys, Contains(Pair("listener.name.client.scram-sha-256.sasl.jaas.config", std::string(kScram) + ";")));
   EXPECT_THAT(settings.add_scram,
               ElementsAre(R"(SCRAM-SHA-256=[name=alice,password=a"\])", "SCRAM-SHA-256=[name=bob,password=b]",

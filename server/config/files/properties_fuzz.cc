@@ -1,4 +1,5 @@
 // Any bytes as a properties file: parsing ends, and what it yields can be written down and read back.
+// fuzz runs: 10000
 #include <cstdlib>
 #include <string>
 

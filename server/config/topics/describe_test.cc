@@ -65,7 +65,7 @@ void expect_as_recorded(const std::vector<ConfigEntry>& entries, const std::stri
   for (const auto& [name, row] : ours) EXPECT_TRUE(theirs.contains(name)) << row;
 }
 
-class Describe : public testing::Test {
+class Describe : public ::testing::Test {
  protected:
   void SetUp() override {
     const auto given = parse_properties(read_recorded_file("server.properties"));

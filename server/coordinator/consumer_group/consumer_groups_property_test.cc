@@ -32,7 +32,7 @@ void for_each_seed(std::uint64_t count, const std::function<void(Random&)>& test
   const char* const many = std::getenv("MUIR_SEEDS");
   const std::uint64_t first = one != nullptr ? std::stoull(one) : 0;
   if (many != nullptr) count = std::stoull(many);
-  for (std::uint64_t seed = first; seed < first + (one != nullptr ? 1 : count) && !testing::Test::HasFailure();
+  for (std::uint64_t seed = first; seed < first + (one != nullptr ? 1 : count) && !::testing::Test::HasFailure();
        ++seed) {
     SCOPED_TRACE("MUIR_SEED=" + std::to_string(seed));
     Random random(seed);
@@ -160,7 +160,7 @@ class RandomGroup {
   }
 
   void run() {
-    for (int i = 0; i < 200 && !testing::Test::HasFailure(); ++i) {
+    for (int i = 0; i < 200 && !::testing::Test::HasFailure(); ++i) {
       const auto before = harness_.machine().type_of(Harness::kGroup);
       if (random_.one_in(15)) harness_.append_failure = ErrorCode::COORDINATOR_NOT_AVAILABLE;
       command();

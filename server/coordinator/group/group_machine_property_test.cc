@@ -21,7 +21,7 @@ class RandomGroups {
   explicit RandomGroups(std::uint64_t seed) : random_(seed), harness_(settings_of(*this)) {}
 
   void run() {
-    for (int i = 0; i < kCommands && !testing::Test::HasFailure(); ++i) {
+    for (int i = 0; i < kCommands && !::testing::Test::HasFailure(); ++i) {
       command();
       check_group();
     }

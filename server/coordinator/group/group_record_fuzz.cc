@@ -1,5 +1,6 @@
 // Replays random bytes as records of __consumer_offsets.  They are accepted or refused, and every resulting group can
 // be loaded, described and written again, and its members can time out.
+// fuzz runs: 12000
 #include <cstdlib>
 
 #include "server/coordinator/group/group_machine.h"

@@ -1,5 +1,6 @@
 // Replays random bytes as records of consumer, share and streams groups, and of __share_group_state.  They are accepted
 // or refused, every resulting group can be loaded, and its members can time out.
+// fuzz runs: 4000
 #include <algorithm>
 #include <memory>
 #include <utility>

@@ -22,7 +22,7 @@ std::chrono::milliseconds duration_of(const BrokerConfig& config, std::string_vi
   return std::chrono::milliseconds(number_of(config, key));
 }
 
-CoordinatorPartitions::Settings partitions_of(const BrokerConfig& config) {
+CoordinatorPartitions::Settings share_state_partitions_of(const BrokerConfig& config) {
   CoordinatorPartitions::Settings settings;
   settings.topic = StoredTopic(kShareStateTopic);
   settings.num_partitions = config.share_coordinator_state_topic_num_partitions;
@@ -51,7 +51,7 @@ Task<void> remove_in(StateMachinePartition& partition, const ShareStateMachine::
 }  // namespace
 
 ShareCoordinator::ShareCoordinator(const BrokerConfig& config, HostedReplicas& replicas, const MetadataCache& metadata)
-    : CoordinatorHost(replicas, config.node_id, partitions_of(config),
+    : CoordinatorHost(replicas, config.node_id, share_state_partitions_of(config),
                       [this] {
                         return std::make_unique<ShareStateMachine>(settings_, [this](const SharePartitionKey& key) {
                           return metadata_.image()->topics.find(key.topic_id, PartitionId{key.partition}) != nullptr ||

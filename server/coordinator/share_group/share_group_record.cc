@@ -30,7 +30,7 @@ using TargetMemberKey = wire::ShareGroupTargetAssignmentMemberKey;
 using TargetMemberValue = wire::ShareGroupTargetAssignmentMemberValue;
 using CurrentKey = wire::ShareGroupCurrentMemberAssignmentKey;
 using CurrentValue = wire::ShareGroupCurrentMemberAssignmentValue;
-using StateKey = wire::ShareGroupStatePartitionMetadataKey;
+using PartitionMetadataKey = wire::ShareGroupStatePartitionMetadataKey;
 using StateValue = wire::ShareGroupStatePartitionMetadataValue;
 
 template <class Key>
@@ -156,7 +156,7 @@ Result<ShareGroupRecord> parse_share_group_record(const ReplayedRecord& record) 
     case ShareRecordType::current_assignment:
       return parse<CurrentKey, CurrentValue>(reader, record.value);
     case ShareRecordType::state_partitions:
-      return parse<StateKey, StateValue>(reader, record.value);
+      return parse<PartitionMetadataKey, StateValue>(reader, record.value);
   }
   return make_error_code(wire::Errc::unsupported_version);
 }
@@ -209,7 +209,7 @@ void ShareGroupWriter::state_partitions(const StateTopics& topics) {
     deleting.topic_id = id;
     deleting.topic_name = topic.name;
   }
-  effects_.records.push_back({key_bytes<StateKey>(group_id_), encode_value(0, value)});
+  effects_.records.push_back({key_bytes<PartitionMetadataKey>(group_id_), encode_value(0, value)});
 }
 
 void ShareGroupWriter::remove_member(std::string_view member_id) {
@@ -220,7 +220,7 @@ void ShareGroupWriter::remove_member(std::string_view member_id) {
 
 void ShareGroupWriter::remove_empty_group() {
   effects_.records.push_back({key_bytes<TargetKey>(group_id_), std::nullopt});
-  effects_.records.push_back({key_bytes<StateKey>(group_id_), std::nullopt});
+  effects_.records.push_back({key_bytes<PartitionMetadataKey>(group_id_), std::nullopt});
   effects_.records.push_back({key_bytes<GroupKey>(group_id_), std::nullopt});
 }
 

@@ -21,9 +21,9 @@ struct Receiver {
 };
 
 // Some partitions, and the members that subscribe to all of them.
-class Pool {
+class MemberPool {
  public:
-  Pool(const SharedPartitions& partitions, std::vector<Receiver*> members) : members_(std::move(members)) {
+  MemberPool(const SharedPartitions& partitions, std::vector<Receiver*> members) : members_(std::move(members)) {
     for (const auto& [topic, indexes] : partitions) {
       for (const std::int32_t index : indexes) sharers_[topic][index] = 0;
       size_ += indexes.size();
@@ -106,7 +106,7 @@ void distribute_together(const std::set<Uuid>& topics, SharedPartitions partitio
   std::vector<Receiver*> all;
   all.reserve(receivers.size());
   for (Receiver& receiver : receivers) all.push_back(&receiver);
-  Pool(partitions, std::move(all)).distribute();
+  MemberPool(partitions, std::move(all)).distribute();
 }
 
 void distribute_by_topic(const std::vector<ShareSubscriber>& members, const SharedPartitions& partitions,
@@ -115,7 +115,7 @@ void distribute_by_topic(const std::vector<ShareSubscriber>& members, const Shar
   for (std::size_t i = 0; i < members.size(); ++i) {
     for (const Uuid& topic : members[i].topics) subscribers[topic].push_back(&receivers[i]);
   }
-  for (const auto& topic : partitions) Pool({topic}, std::move(subscribers[topic.first])).distribute();
+  for (const auto& topic : partitions) MemberPool({topic}, std::move(subscribers[topic.first])).distribute();
 }
 
 }  // namespace

@@ -26,7 +26,7 @@ constexpr milliseconds kColdInterval{1000};
 SharePartitionKey key_of(std::int32_t partition) { return {"queue", Uuid::from_halves(1, 1), partition}; }
 
 // MUIR_SEED repeats one seed.  MUIR_SEEDS sets how many are tried.
-std::vector<std::uint64_t> seeds() {
+std::vector<std::uint64_t> state_seeds() {
   if (const char* const one = std::getenv("MUIR_SEED")) return {std::stoull(one)};
   const char* const count = std::getenv("MUIR_SEEDS");
   std::vector<std::uint64_t> all(count != nullptr ? std::stoull(count) : 20);
@@ -35,9 +35,9 @@ std::vector<std::uint64_t> seeds() {
 }
 
 // A share coordinator on a log in memory.
-class Coordinator {
+class ShareStateHarness {
  public:
-  explicit Coordinator(std::int32_t updates_per_snapshot = 500) : settings_{updates_per_snapshot, kColdInterval} {
+  explicit ShareStateHarness(std::int32_t updates_per_snapshot = 500) : settings_{updates_per_snapshot, kColdInterval} {
     machine = load(Offset{0});
   }
 
@@ -115,7 +115,7 @@ TEST(StateBatches, AcceptsAnyOffsets) {
 }
 
 TEST(StateBatches, EqualTheMaximumOfEachOffset) {
-  for (const std::uint64_t seed : seeds()) {
+  for (const std::uint64_t seed : state_seeds()) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     std::mt19937_64 random(seed);
     const auto below = [&random](unsigned limit) { return static_cast<std::int16_t>(random() % limit); };
@@ -139,7 +139,7 @@ TEST(StateBatches, EqualTheMaximumOfEachOffset) {
 }
 
 TEST(ShareStateMachine, OnlyAnInitializedPartitionIsReadAndWritten) {
-  Coordinator coordinator;
+  ShareStateHarness coordinator;
   EXPECT_EQ(coordinator.run(Operation::read).message, "Read operation on uninitialized share partition not allowed.");
   EXPECT_EQ(coordinator.run(Operation::write).error, ErrorCode::INVALID_REQUEST);
   EXPECT_EQ(coordinator.run(Operation::read_summary).state, (ShareState{0, 0, -1, -1}));
@@ -150,7 +150,7 @@ TEST(ShareStateMachine, OnlyAnInitializedPartitionIsReadAndWritten) {
 
 TEST(ShareStateMachine, OnlyAConfirmedLeaderSaysThatAPartitionHasNoState) {
   for (const Operation operation : {Operation::read, Operation::write}) {
-    Coordinator coordinator;
+    ShareStateHarness coordinator;
     coordinator.run(operation);
     EXPECT_TRUE(coordinator.needs_confirmed_leader);
     coordinator.run(Operation::initialize);
@@ -161,7 +161,7 @@ TEST(ShareStateMachine, OnlyAConfirmedLeaderSaysThatAPartitionHasNoState) {
 }
 
 TEST(ShareStateMachine, TheDeletionOfAPartitionWithoutStateWritesATombstone) {
-  Coordinator coordinator;
+  ShareStateHarness coordinator;
   EXPECT_EQ(coordinator.run(Operation::remove).error, ErrorCode::NONE);
   EXPECT_FALSE(coordinator.needs_confirmed_leader);
   ASSERT_EQ(coordinator.log.size(), 1U);
@@ -170,7 +170,7 @@ TEST(ShareStateMachine, TheDeletionOfAPartitionWithoutStateWritesATombstone) {
 }
 
 TEST(ShareStateMachine, RefusesNegativeNumbersAndUnknownPartitions) {
-  Coordinator coordinator;
+  ShareStateHarness coordinator;
   coordinator.missing = {1};
   EXPECT_EQ(coordinator.run(Operation::remove, {}, -1).error, ErrorCode::INVALID_REQUEST);
   EXPECT_EQ(coordinator.run(Operation::initialize, {.state_epoch = -1}).error, ErrorCode::INVALID_REQUEST);
@@ -180,7 +180,7 @@ TEST(ShareStateMachine, RefusesNegativeNumbersAndUnknownPartitions) {
 }
 
 TEST(ShareStateMachine, AReadFencesEarlierLeadersAlsoAfterARestart) {
-  Coordinator coordinator;
+  ShareStateHarness coordinator;
   coordinator.run(Operation::initialize);
   coordinator.run(Operation::read, {.leader_epoch = 3});
   coordinator.run(Operation::read, {.leader_epoch = 3});
@@ -191,7 +191,7 @@ TEST(ShareStateMachine, AReadFencesEarlierLeadersAlsoAfterARestart) {
 }
 
 TEST(ShareStateMachine, AnInitializationDiscardsTheStateAndFencesItsWriters) {
-  Coordinator coordinator;
+  ShareStateHarness coordinator;
   coordinator.run(Operation::initialize, {.state_epoch = 2});
   coordinator.run(Operation::write, {2, 0, 10, 1, {{11, 11, kAcknowledged, 1}}});
   coordinator.run(Operation::initialize, {.state_epoch = 3, .start_offset = 4});
@@ -201,7 +201,7 @@ TEST(ShareStateMachine, AnInitializationDiscardsTheStateAndFencesItsWriters) {
 }
 
 TEST(ShareStateMachine, ALateWriteMovesNothingBack) {
-  Coordinator coordinator;
+  ShareStateHarness coordinator;
   coordinator.run(Operation::initialize);
   coordinator.run(Operation::write, {0, 0, 10, 2, {{12, 13, kAcknowledged, 1}}});
   coordinator.run(Operation::write, {0, 0, 5, 7, {{5, 12, kAvailable, 1}}});
@@ -210,7 +210,7 @@ TEST(ShareStateMachine, ALateWriteMovesNothingBack) {
 }
 
 TEST(ShareStateMachine, WritesASnapshotAfterEnoughUpdates) {
-  Coordinator coordinator(2);
+  ShareStateHarness coordinator(2);
   coordinator.run(Operation::initialize);
   for (const std::int64_t offset : {1, 3}) {
     coordinator.run(Operation::write, {0, 0, 0, 0, {{offset, offset, kArchived, 1}}});
@@ -224,7 +224,7 @@ TEST(ShareStateMachine, WritesASnapshotAfterEnoughUpdates) {
 }
 
 TEST(ShareStateMachine, WritesColdSnapshotsOnceAndInPieces) {
-  Coordinator coordinator;
+  ShareStateHarness coordinator;
   for (std::int32_t partition = 0; partition < 500; ++partition) coordinator.run(Operation::initialize, {}, partition);
   coordinator.advance(10 * kColdInterval);
   EXPECT_EQ(coordinator.log.size(), 1000U);
@@ -233,7 +233,7 @@ TEST(ShareStateMachine, WritesColdSnapshotsOnceAndInPieces) {
 }
 
 TEST(ShareStateMachine, RepeatsColdSnapshotsThatTheLogHasRefused) {
-  Coordinator coordinator;
+  ShareStateHarness coordinator;
   coordinator.run(Operation::initialize);
   coordinator.refuses_appends = true;
   coordinator.advance(3 * kColdInterval);
@@ -243,7 +243,7 @@ TEST(ShareStateMachine, RepeatsColdSnapshotsThatTheLogHasRefused) {
 }
 
 TEST(ShareStateMachine, DeletesTheStateOfATopicWhoseDeletionItMissed) {
-  Coordinator coordinator;
+  ShareStateHarness coordinator;
   coordinator.run(Operation::initialize);
   coordinator.missing = {0};
   coordinator.advance(kColdInterval);
@@ -252,7 +252,7 @@ TEST(ShareStateMachine, DeletesTheStateOfATopicWhoseDeletionItMissed) {
 }
 
 TEST(ShareStateMachine, SkipsRecordsThatItCannotRead) {
-  Coordinator coordinator;
+  ShareStateHarness coordinator;
   const CoordinatorRecord record = share_snapshot_record(key_of(0), {});
   for (std::size_t size = 0; size < record.value->size(); ++size) {
     const ByteView cut = ByteView(*record.value).first(size);
@@ -268,11 +268,11 @@ std::map<SharePartitionKey, StoredShareState> stored_in(const ShareStateMachine&
 }
 
 TEST(ShareStateMachine, LiveStateEqualsReplayedStateAlsoAfterPruning) {
-  for (const std::uint64_t seed : seeds()) {
+  for (const std::uint64_t seed : state_seeds()) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     std::mt19937_64 random(seed);
     const auto below = [&random](unsigned limit) { return static_cast<std::int16_t>(random() % limit); };
-    Coordinator coordinator(below(6));
+    ShareStateHarness coordinator(below(6));
     for (std::int32_t step = 0; step < 150; ++step) {
       coordinator.refuses_appends = below(10) == 0;
       const std::int64_t first = step / 4 + below(10);

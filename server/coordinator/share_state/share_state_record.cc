@@ -13,7 +13,7 @@ namespace muir::server {
 namespace {
 
 template <class Key>
-OwnedBytes key_bytes(const SharePartitionKey& from) {
+OwnedBytes partition_key_bytes(const SharePartitionKey& from) {
   Key key;
   key.group_id = from.group_id;
   key.topic_id = from.topic_id;
@@ -54,7 +54,7 @@ StoredShareState stored_of(const Value& value) {
 }
 
 template <class Key, class Value>
-Result<ShareStateRecord> parse(ShareStateRecord::Type type, wire::Reader& reader, std::optional<ByteView> bytes) {
+Result<ShareStateRecord> parse_state(ShareStateRecord::Type type, wire::Reader& reader, std::optional<ByteView> bytes) {
   const auto key = decode_body<Key>(reader, 0);
   if (!key) return key.error();
   const auto value = decode_value<Value>(bytes);
@@ -72,22 +72,22 @@ Result<ShareStateRecord> parse_share_state_record(ByteView key, std::optional<By
   const std::int16_t type = reader.read_int16();
   if (!reader.ok()) return reader.error();
   if (type == wire::ShareSnapshotKey::kApiKey)
-    return parse<wire::ShareSnapshotKey, wire::ShareSnapshotValue>(snapshot, reader, value);
+    return parse_state<wire::ShareSnapshotKey, wire::ShareSnapshotValue>(snapshot, reader, value);
   if (type == wire::ShareUpdateKey::kApiKey)
-    return parse<wire::ShareUpdateKey, wire::ShareUpdateValue>(update, reader, value);
+    return parse_state<wire::ShareUpdateKey, wire::ShareUpdateValue>(update, reader, value);
   return ShareStateRecord{};
 }
 
 CoordinatorRecord share_snapshot_record(const SharePartitionKey& key, const StoredShareState& stored) {
-  return {key_bytes<wire::ShareSnapshotKey>(key), value_bytes<wire::ShareSnapshotValue>(stored)};
+  return {partition_key_bytes<wire::ShareSnapshotKey>(key), value_bytes<wire::ShareSnapshotValue>(stored)};
 }
 
 CoordinatorRecord share_update_record(const SharePartitionKey& key, const StoredShareState& stored) {
-  return {key_bytes<wire::ShareUpdateKey>(key), value_bytes<wire::ShareUpdateValue>(stored)};
+  return {partition_key_bytes<wire::ShareUpdateKey>(key), value_bytes<wire::ShareUpdateValue>(stored)};
 }
 
 CoordinatorRecord share_state_tombstone(const SharePartitionKey& key) {
-  return {key_bytes<wire::ShareSnapshotKey>(key), std::nullopt};
+  return {partition_key_bytes<wire::ShareSnapshotKey>(key), std::nullopt};
 }
 
 }  // namespace muir::server

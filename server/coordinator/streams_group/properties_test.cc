@@ -28,7 +28,7 @@ void for_each_seed(void (*run)(Random)) {
   const char* const many = std::getenv("MUIR_SEEDS");
   const std::uint64_t first = one != nullptr ? std::strtoull(one, nullptr, 10) : std::random_device{}();
   const std::uint64_t count = many != nullptr ? std::strtoull(many, nullptr, 10) : 30;
-  for (std::uint64_t seed = first; seed < first + (one != nullptr ? 1 : count) && !testing::Test::HasFailure();
+  for (std::uint64_t seed = first; seed < first + (one != nullptr ? 1 : count) && !::testing::Test::HasFailure();
        ++seed) {
     SCOPED_TRACE("reproduce with MUIR_SEED=" + std::to_string(seed));
     run(Random(seed));
@@ -128,7 +128,7 @@ class RandomGroup {
   explicit RandomGroup(Random random) : random_(random), broker_(config()) { grow_topics(); }
 
   void run() {
-    for (int step = 0; step < 150 && !testing::Test::HasFailure(); ++step) {
+    for (int step = 0; step < 150 && !::testing::Test::HasFailure(); ++step) {
       broker_.refuses_appends = random_.below(15) == 0;
       act();
       drop_tasks_of_removed_members();

@@ -21,7 +21,7 @@ std::string status_of(const Replied& reply, Status::Code code) {
 
 ErrorCode error_of(const Replied& reply) { return reply->response.error_code; }
 
-class StreamsGroupTest : public testing::Test {
+class StreamsGroupTest : public ::testing::Test {
  protected:
   explicit StreamsGroupTest(ConfigMap settings = {}) : broker(test_config(std::move(settings))) { set_partitions(4); }
 
@@ -435,7 +435,7 @@ TEST_F(ConfiguredStreamsGroupTest, DescriptionThatIsTooLargeIsNotRequestedAgain)
 }
 
 // Subtopology 0 reads `left` and writes `moved`.  Subtopology 1 joins `moved` with `right`, and has a store.
-class ConfiguredTopologyTest : public testing::Test {
+class ConfiguredTopologyTest : public ::testing::Test {
  protected:
   ConfiguredTopologyTest() {
     requested.subtopologies.push_back({"0", {"left"}, {}, {}, {"moved"}});

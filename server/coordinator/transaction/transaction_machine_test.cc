@@ -77,7 +77,7 @@ TEST_F(TransactionMachineTest, OffersOnlyUnfinishedTransactionsAfterARestart) {
   EXPECT_TRUE(machine->take_prepared().empty());
 }
 
-void run_random_command(TransactionTestHarness& harness, std::mt19937& random) {
+void run_random_transaction_command(TransactionTestHarness& harness, std::mt19937& random) {
   constexpr std::array<std::string_view, 3> kIds{"a", "b", "c"};
   TransactionalProducer who{kIds[random() % kIds.size()]};
   if (const auto* const entry = harness.machine->find(who.transactional_id)) who.producer = entry->metadata.producer;
@@ -109,7 +109,7 @@ TEST(TransactionMachineProperty, LiveStateEqualsReplayedState) {
     TransactionTestHarness harness;
     harness.settings.id_expiration = harness.settings.expiration_check_interval = 1min;
     harness.restart();
-    for (int step = 0; step < 300; ++step) run_random_command(harness, random);
+    for (int step = 0; step < 300; ++step) run_random_transaction_command(harness, random);
 
     const auto replayed = harness.load();
     ASSERT_EQ(replayed->entries().size(), harness.machine->entries().size());

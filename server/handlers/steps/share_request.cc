@@ -18,7 +18,7 @@ using wire::ErrorCode;
 
 constexpr std::size_t kMemberIdBytesMax = 36;
 
-ErrorCode admit(RequestContext& ctx, const AcknowledgeItem& item, bool is_renew_ack) {
+ErrorCode admit_acknowledgement(RequestContext& ctx, const AcknowledgeItem& item, bool is_renew_ack) {
   const TopicImage* const topic = ctx.find_topic(item.key.topic_id);
   if (topic == nullptr) return ErrorCode::UNKNOWN_TOPIC_ID;
   if (!are_well_formed(item.acknowledgements, is_renew_ack)) return ErrorCode::INVALID_REQUEST;
@@ -66,7 +66,7 @@ Task<void> acknowledge_records(RequestContext& ctx, const ShareSessionRequest& s
                                bool is_renew_ack, std::vector<AcknowledgeItem>& items) {
   for (AcknowledgeItem& item : items) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
-    item.result.error = admit(ctx, item, is_renew_ack);
+    item.result.error = admit_acknowledgement(ctx, item, is_renew_ack);
   }
   const auto is_admitted = [](const AcknowledgeItem& item) { return item.result.error == ErrorCode::NONE; };
   const auto has_work = [&](const AcknowledgeItem& item) {

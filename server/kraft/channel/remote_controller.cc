@@ -23,7 +23,7 @@ namespace {
 constexpr std::int16_t kPrincipalVersion = 0;
 
 // The groups of requests that share connections.
-enum class Lane {
+enum class ControllerLane {
   session,  // Keeps the broker alive.
   isr,      // Producers with acks=all wait for it.
   node,     // Other requests of the node itself that may be sent twice.
@@ -33,24 +33,24 @@ enum class Lane {
 constexpr std::size_t kVoterConnections = 2;
 constexpr std::size_t kClientConnections = 4;
 
-Lane lane_of(wire::ApiKey api) {
+ControllerLane lane_of(wire::ApiKey api) {
   switch (api) {
     case wire::ApiKey::BROKER_HEARTBEAT:
     case wire::ApiKey::BROKER_REGISTRATION:
-      return Lane::session;
+      return ControllerLane::session;
     case wire::ApiKey::ALTER_PARTITION:
-      return Lane::isr;
+      return ControllerLane::isr;
     case wire::ApiKey::ALLOCATE_PRODUCER_IDS:
     case wire::ApiKey::API_VERSIONS:
     case wire::ApiKey::ASSIGN_REPLICAS_TO_DIRS:
     case wire::ApiKey::CONTROLLER_REGISTRATION:
     case wire::ApiKey::UPDATE_RAFT_VOTER:
-      return Lane::node;
+      return ControllerLane::node;
     case wire::ApiKey::ADD_RAFT_VOTER:
     case wire::ApiKey::REMOVE_RAFT_VOTER:
-      return Lane::voters;
+      return ControllerLane::voters;
     default:
-      return Lane::clients;
+      return ControllerLane::clients;
   }
 }
 
@@ -97,7 +97,7 @@ class RemoteController::Connections {
       : lanes_{NodeClientPool(dialer, 1), NodeClientPool(dialer, 1), NodeClientPool(dialer, 1),
                NodeClientPool(dialer, kVoterConnections), NodeClientPool(dialer, kClientConnections)} {}
 
-  NodeClientPool& of(Lane lane) { return lanes_[static_cast<std::size_t>(lane)]; }
+  NodeClientPool& of(ControllerLane lane) { return lanes_[static_cast<std::size_t>(lane)]; }
 
   void disconnect_others(const NodeAddress& address) {
     for (NodeClientPool& lane : lanes_) lane.disconnect_others(address);
@@ -107,7 +107,7 @@ class RemoteController::Connections {
   }
 
  private:
-  std::array<NodeClientPool, static_cast<std::size_t>(Lane::clients) + 1> lanes_;
+  std::array<NodeClientPool, static_cast<std::size_t>(ControllerLane::clients) + 1> lanes_;
 };
 
 RemoteController::RemoteController(NodeId self, const ActiveController& active, const std::vector<Shard*>& shards,
@@ -155,10 +155,10 @@ Task<Result<ResponseFrame>> RemoteController::send(MessagePair messages) {
 // `api` is that of the request, or of the one in its Envelope.
 Task<Result<ResponseFrame>> RemoteController::send_as(wire::ApiKey api, MessagePair messages) {
   const Instant deadline = Shard::current()->clock().now() + settings_.patience;
-  const Lane lane = lane_of(api);
+  const ControllerLane lane = lane_of(api);
   // A second CreateTopics would fail because of the first, so such requests are not given up early.
   std::optional<std::chrono::milliseconds> wait;
-  if (lane != Lane::voters && lane != Lane::clients) wait.emplace(0);
+  if (lane != ControllerLane::voters && lane != ControllerLane::clients) wait.emplace(0);
   // A heartbeat extends the session when it arrives, so a slow response must not delay the next one either.
   auto timeout = settings_.request_timeout;
   if (api == wire::ApiKey::BROKER_HEARTBEAT) timeout = std::min(timeout, 2 * settings_.silence_max);

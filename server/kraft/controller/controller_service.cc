@@ -44,7 +44,7 @@ bool changes_partitions(const DecisionToMake& decision) {
          decision.request_if<wire::DeleteTopicsRequest>() != nullptr;
 }
 
-std::vector<ByteView> views_of(const std::vector<OwnedBytes>& frames) { return {frames.begin(), frames.end()}; }
+std::vector<ByteView> frame_views_of(const std::vector<OwnedBytes>& frames) { return {frames.begin(), frames.end()}; }
 
 void log_refusal(const wire::BrokerRegistrationRequest& request, std::string_view reason, Instant now) {
   thread_local LogRateLimiter limiter;
@@ -226,7 +226,7 @@ Result<void> ControllerService::append(std::vector<OwnedBytes> records, bool is_
   const auto range = quorum_.leader().append(*epoch_, std::move(records), is_atomic);
   if (!range) return range.error();
   const MetadataImage before = controller_.image();
-  const auto views = views_of(frames);
+  const auto views = frame_views_of(frames);
   apply(views, range->base_offset);
   applied_end_ = range->end_offset;
   if (election_log_.note(before, controller_.image(), views, reason, shard_.clock().now(), reported_logs_))

@@ -33,7 +33,7 @@ std::size_t count(const std::string& text, std::string_view part) {
 }
 
 // The only voter of a quorum, with the brokers 1 and 2.  Broker 1 is in the same process.
-class ActiveControllerService : public testing::Test, private Message {
+class ActiveControllerService : public ::testing::Test, private Message {
  protected:
   ActiveControllerService() {
     open_quorum();
@@ -242,11 +242,11 @@ TEST_F(ActiveControllerService, LetsOnlyItsOwnProcessTakeOverTheSessionOfItsBrok
 TEST_F(ActiveControllerService, LogsAFailoverOfManyPartitionsInFewLines) {
   create_topic("t", 1000);
   pass(kStep);
-  testing::internal::CaptureStdout();
+  ::testing::internal::CaptureStdout();
 
   on_shard([this] { service->broker_lost(NodeId{2}, broker(2).epoch); });
 
-  const std::string log = testing::internal::GetCapturedStdout();
+  const std::string log = ::testing::internal::GetCapturedStdout();
   EXPECT_EQ(count(log, "Elected a leader partition=t-"), static_cast<std::size_t>(LogRateLimiter::kLines)) << log;
   EXPECT_EQ(count(log, " elections=990 unclean_elections=0 "), 1u) << log;
   EXPECT_EQ(count(log, "Fenced a broker broker=2"), 1u) << log;

@@ -288,14 +288,14 @@ void expect_sane(const MetadataImage& image) {
 
 TEST(Controller, IsInTheStateThatReplayingItsLogLeadsTo) {
   const auto seed = std::random_device{}();
-  SCOPED_TRACE(testing::Message() << "seed " << seed);
+  SCOPED_TRACE(::testing::Message() << "seed " << seed);
   RandomRequests requests(seed);
   for (std::int32_t id = 1; id <= 3; ++id) requests.world.start_broker(id);
   for (int round = 0; round < 20; ++round) {
     for (int i = 0; i < 100; ++i) {
       requests.step();
       expect_sane(requests.world.controller.image());
-      if (testing::Test::HasFatalFailure()) return;
+      if (::testing::Test::HasFatalFailure()) return;
     }
     const auto replay = replayed(requests.world.log);
     ASSERT_TRUE(replay.image.is_same_cluster(requests.world.controller.image()));

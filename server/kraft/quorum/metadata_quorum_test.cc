@@ -431,7 +431,7 @@ TEST(MetadataQuorumCrash, LosesNothingAtAnyOperation) {
     world.crash();
     ASSERT_TRUE(world.start());
     EXPECT_EQ(world.problem(), "");
-    if (testing::Test::HasFailure()) return;
+    if (::testing::Test::HasFailure()) return;
   }
 }
 
@@ -457,7 +457,7 @@ TEST(MetadataQuorumCrash, LosesNothingOverManyLives) {
     ASSERT_TRUE(world.start()) << world.end()->message();
     EXPECT_EQ(world.problem(), "");
     EXPECT_FALSE(world.acknowledged().empty());
-    if (testing::Test::HasFailure()) return;
+    if (::testing::Test::HasFailure()) return;
   }
 }
 

@@ -82,7 +82,7 @@ TEST(QuorumCluster, FillsAnOldReplicaFromASnapshot) {
 
 TEST(QuorumCluster, ReplacesALeaderWhoseDiskHangs) {
   for (std::uint64_t seed = 0; seed < 20; ++seed) {
-    SCOPED_TRACE(testing::Message() << "seed " << seed);
+    SCOPED_TRACE(::testing::Message() << "seed " << seed);
     QuorumCluster cluster(3, seed);
     ASSERT_TRUE(cluster.run_until([&] { return cluster.leader().has_value(); }, 10s));
     cluster.run(1s);
@@ -124,7 +124,7 @@ void leave_one_behind(QuorumCluster& cluster, int elections, bool has_snapshot) 
 TEST(QuorumRecovery, ReplacesTheLogOfAReplicaThatWasAhead) {
   for (const int elections : {0, 1, 2, 5}) {
     for (const bool has_snapshot : {false, true}) {
-      SCOPED_TRACE(testing::Message() << elections << " elections, snapshot " << has_snapshot);
+      SCOPED_TRACE(::testing::Message() << elections << " elections, snapshot " << has_snapshot);
       QuorumCluster cluster(5, 3);
       ASSERT_NO_FATAL_FAILURE(leave_one_behind(cluster, elections, has_snapshot));
 
@@ -146,7 +146,7 @@ TEST(QuorumRecovery, ReplacesTheLogOfAReplicaThatWasAhead) {
 
 // Crashes, cuts and lost messages in any order; then everything heals, and the cluster must go on.
 void run_story(std::uint64_t seed) {
-  SCOPED_TRACE(testing::Message() << "seed " << seed);
+  SCOPED_TRACE(::testing::Message() << "seed " << seed);
   std::mt19937_64 random(seed);
   QuorumCluster cluster(3 + 2 * (seed % 2), seed);
   for (int i = 0; i < 60; ++i) {

@@ -23,7 +23,7 @@ storage::VoterSet static_voters(const BrokerConfig& config) {
 }  // namespace
 
 QuorumParams QuorumParams::from(const BrokerConfig& config, const Uuid& metadata_directory_id) {
-  Params params;
+  QuorumParams params;
   auto& log = params.log;
   log.directory = config.metadata_log_dir + "/__cluster_metadata-0";
   log.segment_bytes = config.metadata_log_segment_bytes;

@@ -27,19 +27,19 @@ Task<ProbedVoter> respond_at_once(ProbedVoter response) { co_return response; }
 Task<ProbedVoter> respond_later(Completion<ProbedVoter>* response) { co_return co_await *response; }
 
 // Five voters, of which one leads.  A new voter responds to the probe with `probed_`.
-class VoterChanges : public testing::Test {
+class VoterChanges : public ::testing::Test {
  protected:
   void SetUp() override {
     ASSERT_TRUE(cluster_.run_until([&] { return cluster_.leader().has_value(); }, 10s));
     leader_ = *cluster_.leader();
     cluster_.run(1s);
-    leader().set_voter_probe([this](const storage::Endpoint&) { return respond_at_once(probed_); });
+    leading().hooks().probe_voter = [this](const storage::Endpoint&) { return respond_at_once(probed_); };
   }
 
-  MetadataQuorum& leader() { return cluster_.quorum(leader_); }
+  MetadataQuorum& leading() { return cluster_.quorum(leader_); }
   std::size_t follower(std::size_t number) const { return (leader_ + number) % kVoters; }
   storage::Voter voter(std::size_t number) const { return QuorumCluster::voter_of(follower(number)); }
-  bool is_voter(std::size_t number) { return leader().voters().is_voter(voter(number).key); }
+  bool is_voter(std::size_t number) { return leading().voters().is_voter(voter(number).key); }
 
   Outcome& begin(Task<VoterChange> change) {
     tasks_.spawn("change", keep_outcome(std::move(change), &outcomes_.emplace_back()));
@@ -49,12 +49,12 @@ class VoterChanges : public testing::Test {
     EXPECT_TRUE(cluster_.run_until([&] { return outcome.has_value(); }, 20s));
     return outcome ? outcome->error : ErrorCode::UNKNOWN_SERVER_ERROR;
   }
-  Outcome& remove(std::size_t number) { return begin(remove_voter(leader(), rules(), voter(number).key)); }
+  Outcome& remove(std::size_t number) { return begin(remove_voter(leading(), rules(), voter(number).key)); }
   Outcome& add(storage::Voter added, bool ack_when_committed = true) {
-    return begin(add_voter(leader(), rules(), std::move(added), leader().clock().now() + 5s, ack_when_committed));
+    return begin(add_voter(leading(), rules(), std::move(added), leading().clock().now() + 5s, ack_when_committed));
   }
   ErrorCode update(storage::Voter updated) {
-    return update_voter(leader(), rules(), std::move(updated), leader().epoch()).error;
+    return update_voter(leading(), rules(), std::move(updated), leading().epoch()).error;
   }
   storage::Voter moved(std::size_t number) const {
     storage::Voter changed = voter(number);
@@ -83,7 +83,7 @@ TEST_F(VoterChanges, RemoveAVoterAndAddItWithTheVersionsThatItReports) {
   probed_.kraft_versions = {1, 2};
   EXPECT_EQ(end(add(voter(1))), ErrorCode::NONE);
   ASSERT_TRUE(is_voter(1));
-  EXPECT_EQ(leader().voters().find(voter(1).key.id)->kraft_versions, probed_.kraft_versions);
+  EXPECT_EQ(leading().voters().find(voter(1).key.id)->kraft_versions, probed_.kraft_versions);
 }
 
 TEST_F(VoterChanges, AreRejectedWhileAnotherWaitsToBeWritten) {
@@ -92,19 +92,19 @@ TEST_F(VoterChanges, AreRejectedWhileAnotherWaitsToBeWritten) {
   const Outcome& second = remove(2);
   const Outcome& third = add(voter(3));
   EXPECT_EQ(update(moved(2)), ErrorCode::REQUEST_TIMED_OUT);
-  EXPECT_EQ(leader().append_voters(leader().voters()).error(), QuorumErrc::voters_not_committed);
+  EXPECT_EQ(leading().leader().append_voters(leading().voters()).error(), QuorumErrc::voters_not_committed);
 
   EXPECT_EQ(end(first), ErrorCode::NONE);
   EXPECT_EQ(end(second), ErrorCode::REQUEST_TIMED_OUT);
   EXPECT_EQ(end(third), ErrorCode::REQUEST_TIMED_OUT);
-  EXPECT_EQ(leader().voters().size(), 3U);
+  EXPECT_EQ(leading().voters().size(), 3U);
   EXPECT_TRUE(is_voter(2));
 }
 
 TEST_F(VoterChanges, AreRejectedWhileAnotherIsNotCommitted) {
   for (std::size_t i = 1; i < kVoters; ++i) cluster_.set_hanging(follower(i), true);
   EXPECT_EQ(end(remove(1)), ErrorCode::REQUEST_TIMED_OUT);
-  ASSERT_TRUE(leader().is_leader());
+  ASSERT_TRUE(leading().is_leader());
   EXPECT_EQ(end(remove(2)), ErrorCode::REQUEST_TIMED_OUT);
   EXPECT_TRUE(is_voter(2));
 }
@@ -112,7 +112,7 @@ TEST_F(VoterChanges, AreRejectedWhileAnotherIsNotCommitted) {
 TEST_F(VoterChanges, AreRejectedWhileANewVoterIsContacted) {
   ASSERT_EQ(end(remove(1)), ErrorCode::NONE);
   Completion<ProbedVoter> response;
-  leader().set_voter_probe([&response](const storage::Endpoint&) { return respond_later(&response); });
+  leading().hooks().probe_voter = [&response](const storage::Endpoint&) { return respond_later(&response); };
   const Outcome& adding = add(voter(1));
   EXPECT_EQ(end(remove(2)), ErrorCode::REQUEST_TIMED_OUT);
   EXPECT_EQ(end(add(voter(1))), ErrorCode::REQUEST_TIMED_OUT);
@@ -123,14 +123,14 @@ TEST_F(VoterChanges, AreRejectedWhileANewVoterIsContacted) {
 // The old voters are committed, so only the epoch stands in the way.
 TEST_F(VoterChanges, AreRejectedUntilTheLeaderHasCommittedARecordOfItsEpoch) {
   const std::size_t first = leader_;
-  leader().resign();
+  leading().resign();
   const auto has_successor = [&] {
     for (leader_ = 0; leader_ < kVoters; ++leader_)
-      if (leader_ != first && leader().is_leader()) return true;
+      if (leader_ != first && leading().is_leader()) return true;
     return false;
   };
   ASSERT_TRUE(cluster_.run_until(has_successor, 10s));
-  ASSERT_TRUE(leader().has_committed_voters());
+  ASSERT_TRUE(leading().leader().has_committed_voters());
 
   EXPECT_EQ(update(moved(1)), ErrorCode::REQUEST_TIMED_OUT);
   EXPECT_EQ(end(remove(1)), ErrorCode::REQUEST_TIMED_OUT);
@@ -174,7 +174,7 @@ TEST_F(VoterChanges, AreConfirmedBeforeTheCommitOnRequest) {
   const Outcome& outcome = add(voter(1), false);
   ASSERT_TRUE(outcome);
   EXPECT_EQ(outcome->error, ErrorCode::NONE);
-  EXPECT_FALSE(leader().has_committed_voters());
+  EXPECT_FALSE(leading().leader().has_committed_voters());
 }
 
 TEST_F(VoterChanges, RejectInvalidVoters) {
@@ -190,8 +190,8 @@ TEST_F(VoterChanges, RejectInvalidVoters) {
   EXPECT_EQ(end(add(without_directory)), ErrorCode::INVALID_REQUEST);
   EXPECT_EQ(end(add(other_listener)), ErrorCode::INVALID_REQUEST);
   EXPECT_EQ(end(add(other_directory)), ErrorCode::DUPLICATE_VOTER);
-  EXPECT_EQ(end(begin(remove_voter(leader(), rules(), without_directory.key))), ErrorCode::INVALID_REQUEST);
-  EXPECT_EQ(end(begin(remove_voter(leader(), rules(), other_directory.key))), ErrorCode::VOTER_NOT_FOUND);
+  EXPECT_EQ(end(begin(remove_voter(leading(), rules(), without_directory.key))), ErrorCode::INVALID_REQUEST);
+  EXPECT_EQ(end(begin(remove_voter(leading(), rules(), other_directory.key))), ErrorCode::VOTER_NOT_FOUND);
   EXPECT_EQ(update(without_directory), ErrorCode::INVALID_REQUEST);
   EXPECT_EQ(update(other_listener), ErrorCode::INVALID_REQUEST);
   EXPECT_EQ(update(too_old), ErrorCode::INVALID_REQUEST);
@@ -199,9 +199,9 @@ TEST_F(VoterChanges, RejectInvalidVoters) {
 }
 
 TEST_F(VoterChanges, UpdateAVoterOnlyAtTheLeaderOfItsEpoch) {
-  const Epoch epoch = leader().epoch();
-  EXPECT_EQ(update_voter(leader(), rules(), moved(1), Epoch{epoch.value - 1}).error, ErrorCode::FENCED_LEADER_EPOCH);
-  EXPECT_EQ(update_voter(leader(), rules(), moved(1), Epoch{epoch.value + 1}).error, ErrorCode::UNKNOWN_LEADER_EPOCH);
+  const Epoch epoch = leading().epoch();
+  EXPECT_EQ(update_voter(leading(), rules(), moved(1), Epoch{epoch.value - 1}).error, ErrorCode::FENCED_LEADER_EPOCH);
+  EXPECT_EQ(update_voter(leading(), rules(), moved(1), Epoch{epoch.value + 1}).error, ErrorCode::UNKNOWN_LEADER_EPOCH);
   EXPECT_EQ(update_voter(cluster_.quorum(follower(2)), rules(), moved(1), epoch).error,
             ErrorCode::NOT_LEADER_OR_FOLLOWER);
   EXPECT_EQ(update(moved(1)), ErrorCode::NONE);
@@ -216,7 +216,7 @@ TEST_F(VoterChanges, MakeALeaderThatRemovesItselfResign) {
 
 TEST_F(VoterChanges, MakeItResignAlsoIfTheRequestHasTimedOut) {
   for (std::size_t i = 1; i < kVoters; ++i) cluster_.set_hanging(follower(i), true);
-  EXPECT_EQ(end(begin(remove_voter(leader(), {"CONTROLLER", 100ms}, voter(0).key))), ErrorCode::REQUEST_TIMED_OUT);
+  EXPECT_EQ(end(begin(remove_voter(leading(), {"CONTROLLER", 100ms}, voter(0).key))), ErrorCode::REQUEST_TIMED_OUT);
   for (std::size_t i = 1; i < kVoters; ++i) cluster_.set_hanging(follower(i), false);
   EXPECT_TRUE(cluster_.run_until([&] { return cluster_.leader() && cluster_.leader() != leader_; }, 2s));
 }

@@ -76,7 +76,7 @@ TEST(BucketMap, SharesAllBucketsButOneWithThePreviousVersion) {
 
 TEST(BucketMap, BehavesAsAnOrderedMapUnderRandomOperations) {
   const auto seed = std::random_device{}();
-  SCOPED_TRACE(testing::Message() << "seed " << seed);
+  SCOPED_TRACE(::testing::Message() << "seed " << seed);
   std::mt19937 random(seed);
   std::map<int, std::string> model;
   Map map;

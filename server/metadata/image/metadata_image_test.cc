@@ -60,7 +60,7 @@ Error error_of(MetadataImage image, const OwnedBytes& frame) {
 
 TEST(MetadataImage, IsRebuiltFromItsOwnRecords) {
   const auto start = seed();
-  SCOPED_TRACE(testing::Message() << "seed " << start);
+  SCOPED_TRACE(::testing::Message() << "seed " << start);
   RecordStream stream(start);
   for (int i = 0; i < 3000; ++i) {
     (void)stream.next();
@@ -73,7 +73,7 @@ TEST(MetadataImage, IsRebuiltFromItsOwnRecords) {
 
 TEST(MetadataImage, IsTheSameWhenReplayedFromAnyOfItsSnapshots) {
   const auto start = seed();
-  SCOPED_TRACE(testing::Message() << "seed " << start);
+  SCOPED_TRACE(::testing::Message() << "seed " << start);
   RecordStream stream(start);
   for (int i = 0; i < 500; ++i) (void)stream.next();
   auto replica = image_of(stream.image().to_records());

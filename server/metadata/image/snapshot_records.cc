@@ -10,9 +10,9 @@
 namespace muir::server {
 namespace {
 
-class SnapshotWriter {
+class SnapshotRecordList {
  public:
-  explicit SnapshotWriter(RecordOptions options) : options_(options) {}
+  explicit SnapshotRecordList(RecordOptions options) : options_(options) {}
 
   void write(const FeaturesImage& features) {
     // The level of metadata.version comes first, because it may determine how the rest is read.
@@ -145,7 +145,7 @@ class SnapshotWriter {
 }  // namespace
 
 std::vector<OwnedBytes> MetadataImage::to_records() const {
-  SnapshotWriter writer(features.record_options());
+  SnapshotRecordList writer(features.record_options());
   writer.write(features);
   writer.write(cluster);
   writer.write(topics);

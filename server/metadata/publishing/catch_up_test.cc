@@ -13,7 +13,7 @@ const Uuid kTopic = Uuid::from_halves(7, 7);
 const Uuid kOnlineDirectory = Uuid::from_halves(8, 8);
 
 // Broker 2 of three, and one topic.
-class CatchUpOfABroker : public testing::Test {
+class CatchUpOfABroker : public ::testing::Test {
  protected:
   CatchUpOfABroker() {
     for (const std::int32_t id : {1, 2, 3}) add_broker(id, false);

@@ -58,7 +58,7 @@ class StateWriter : public wire::Writer {
   }
 };
 
-class StateReader : public wire::Reader {
+class UpgradeStateReader : public wire::Reader {
  public:
   using Reader::Reader;
 
@@ -142,7 +142,7 @@ OwnedBytes UpgradeState::encode() const {
 }
 
 ConfigResult<UpgradeState> UpgradeState::decode(ByteView bytes) {
-  StateReader reader(bytes);
+  UpgradeStateReader reader(bytes);
   if (reader.read_text(kMagic.size()) != kMagic) return invalid_config("it is not the state of an upgrade");
   if (const std::int32_t version = reader.read_int32(); version != kVersion)
     return invalid_config(fmt::format("it has version {}, and this program reads version {}", version, kVersion));

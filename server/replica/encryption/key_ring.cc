@@ -10,7 +10,7 @@
 namespace muir::server {
 namespace {
 
-constexpr std::chrono::milliseconds kCheckInterval{100};
+constexpr std::chrono::milliseconds kKeyCheckInterval{100};
 constexpr std::chrono::seconds kLastUseWait{10};  // For reads and writes that have taken the key before it was dropped.
 constexpr std::chrono::steady_clock::time_point kAtOnce{};
 
@@ -214,7 +214,7 @@ bool KeyRing::drop_deleted_key(const std::string& tenant, const std::stop_token&
   const auto is_dropped = [&] { return std::ranges::all_of(keys, [](const auto& key) { return key.expired(); }); };
   const auto deadline = SteadyClock::now() + kLastUseWait;
   while (!is_dropped() && !stop.stop_requested() && SteadyClock::now() < deadline)
-    changed_.wait_for(lock, kCheckInterval);
+    changed_.wait_for(lock, kKeyCheckInterval);
   return is_dropped();
 }
 

@@ -34,12 +34,12 @@ struct Limit {
 };
 
 // The text of a key while it is read from a descriptor.  Closes the descriptor and overwrites the text in the end.
-class KeyText {
+class KeyFileText {
  public:
-  explicit KeyText(int fd) : fd_(fd) {}
-  KeyText(const KeyText&) = delete;
-  KeyText& operator=(const KeyText&) = delete;
-  ~KeyText() {
+  explicit KeyFileText(int fd) : fd_(fd) {}
+  KeyFileText(const KeyFileText&) = delete;
+  KeyFileText& operator=(const KeyFileText&) = delete;
+  ~KeyFileText() {
     OPENSSL_cleanse(text_.data(), text_.size());
     ::close(fd_);
   }
@@ -102,7 +102,7 @@ KeyReading read_key_command(const EncryptionSettings& settings, const std::strin
   std::array<int, 2> pipe{};
   if (::pipe2(pipe.data(), O_CLOEXEC) != 0)
     return invalid_config(fmt::format("failed to start {}: {}", program, last_system_error().message()));
-  KeyText text(pipe[0]);
+  KeyFileText text(pipe[0]);
   const auto pid =
       start_child(program, std::move(words), {.output = pipe[1], .searches_path = true, .resets_signals = true});
   ::close(pipe[1]);
@@ -131,7 +131,7 @@ KeyReading read_key_file(const std::string& path) {
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   if (fd < 0 && errno == ENOENT) return KeyList();
   if (fd < 0) return invalid_config(fmt::format("failed to open {}: {}", path, last_system_error().message()));
-  KeyText text(fd);
+  KeyFileText text(fd);
   const auto read = text.read({SteadyClock::now() + kTimeout, {}});
   if (!read) return invalid_config(fmt::format("failed to read {}: {}", path, read.error().message()));
   return text.parse("the content of " + path);

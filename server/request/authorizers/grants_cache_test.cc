@@ -7,7 +7,7 @@ namespace {
 
 using std::chrono::seconds;
 
-class GrantsCacheTest : public testing::Test {
+class GrantsCacheTest : public ::testing::Test {
  protected:
   GrantsCache::TokenPtr token_for(int lifetime_seconds) const {
     auto token = std::make_shared<auth::AccessToken>();

@@ -31,15 +31,15 @@ constexpr std::chrono::milliseconds kPollInterval{50};
 constexpr std::size_t kLoggedKeysMax = 20;
 
 using OAuth = SaslListenerConfig::OAuth;
-using Fetched = BasicResult<auth::JsonWebKeys, std::string>;
+using FetchedKeys = BasicResult<auth::JsonWebKeys, std::string>;
 
-Fetched fetch(const OAuth& oauth, std::size_t bytes_max, int redirects_max) {
+FetchedKeys fetch(const OAuth& oauth, std::size_t bytes_max, int redirects_max) {
   const auto text = fetch_url(oauth.jwks_url, bytes_max, kFetchTimeLimit, redirects_max, oauth.trusted_pem);
   if (!text) return text.error();
   return auth::JsonWebKeys::parse(as_text(*text));
 }
 
-Task<Fetched> fetch_for_listener(Pool& pool, const OAuth& oauth) {
+Task<FetchedKeys> fetch_for_listener(Pool& pool, const OAuth& oauth) {
   const auto fetch_keys = [&oauth] { return fetch(oauth, kKeySetBytesMax, kRedirectsMax); };
   co_return co_await pool.run(fetch_keys);
 }
@@ -55,7 +55,7 @@ std::unique_ptr<Pool> start_fetch_thread() {
 
 // The tenant controls this server.  The fetch has its own thread, because a few hanging servers would fill any shared
 // pool.  It follows no redirect, which could lead into the operator's network.
-Task<Fetched> fetch_for_tenant(const OAuth& oauth) {
+Task<FetchedKeys> fetch_for_tenant(const OAuth& oauth) {
   struct Fetches {
     int running = 0;
   };
@@ -64,7 +64,7 @@ Task<Fetched> fetch_for_tenant(const OAuth& oauth) {
   if (own_thread == nullptr) co_return std::string("no thread is available for the request");
   ++running;
   const auto fetch_keys = [&oauth] { return fetch(oauth, kTenantKeySetBytesMax, 0); };
-  Fetched fetched = co_await own_thread->run(fetch_keys);
+  FetchedKeys fetched = co_await own_thread->run(fetch_keys);
   --running;
   co_return fetched;
 }
@@ -81,7 +81,7 @@ void log_ignored_keys(const std::string& url, const auth::JsonWebKeys& keys, con
 }
 
 Task<void> fetch_issuer_keys(Services& services, const Session& session, const OAuth& oauth, bool is_of_tenant) {
-  Task<Fetched> fetching = is_of_tenant ? fetch_for_tenant(oauth) : fetch_for_listener(services.pool, oauth);
+  Task<FetchedKeys> fetching = is_of_tenant ? fetch_for_tenant(oauth) : fetch_for_listener(services.pool, oauth);
   auto fetched = co_await fetching;
   troubles().set(Job::issuer_keys, oauth.jwks_url.substr(0, oauth.jwks_url.find('?')), fetched ? "" : fetched.error());
   std::shared_ptr<const auth::JsonWebKeys> keys;

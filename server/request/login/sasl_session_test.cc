@@ -16,7 +16,7 @@ class FakeExchange final : public auth::SaslExchange {
   auth::SaslStep evaluate(ByteView) override { return auth::SaslStep::success({}); }
 };
 
-class SaslSessionTest : public testing::Test {
+class SaslSessionTest : public ::testing::Test {
  protected:
   SaslSession session(std::chrono::milliseconds max_reauth = {}) {
     auto config = std::make_shared<SaslListenerConfig>();

@@ -29,8 +29,8 @@ namespace muir::server {
 namespace {
 
 using std::chrono::milliseconds;
-using testing::HasSubstr;
-using testing::Not;
+using ::testing::HasSubstr;
+using ::testing::Not;
 
 constexpr std::size_t kBytesMax = 10'000;
 constexpr milliseconds kTimeLimit{1000};
@@ -301,7 +301,7 @@ void respond_with_tls(int connection, const std::string&) {
   }
 }
 
-struct UrlCall : testing::Test {
+struct UrlCall : ::testing::Test {
   UrlCall() {
     std::signal(SIGPIPE, SIG_IGN);  // For the TLS server.
     clear_environment();
@@ -462,7 +462,7 @@ TEST_F(UrlCall, ReportsAFailingProxyWithoutItsPassword) {
                                    "other://a:secret@" + denying.host(), std::string("http://a:secret@[")}) {
     ::setenv("https_proxy", proxy.c_str(), 1);
     EXPECT_THAT(call("https://" + silent.host("vault.localhost"), {.connect_timeout = milliseconds(100)}),
-                testing::AllOf(HasSubstr("or its proxy: "), Not(HasSubstr("secret"))));
+                ::testing::AllOf(HasSubstr("or its proxy: "), Not(HasSubstr("secret"))));
   }
 }
 

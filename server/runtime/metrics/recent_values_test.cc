@@ -7,14 +7,14 @@ namespace {
 
 using std::chrono::seconds;
 
-constexpr Instant kStart{std::chrono::hours(1)};
+constexpr Instant kFirstValueAt{std::chrono::hours(1)};
 
 TEST(RecentValues, ForgetsWhatIsOlderThanTwoWindows) {
-  RecentValues recent(kStart);
+  RecentValues recent(kFirstValueAt);
   Histogram times;
   times.add(7);
   const auto scrape = [&](int second, double total) {
-    recent.begin(kStart + seconds(second));
+    recent.begin(kFirstValueAt + seconds(second));
     return std::pair(recent.rate("bytes", total), recent.gain("times", times).count());
   };
   EXPECT_EQ(scrape(10, 100), std::pair(10.0, 1UL));

@@ -19,20 +19,20 @@ namespace {
 
 using Kind = TenantLineCounts::Kind;
 
-constexpr std::size_t kNameBytesMax = 256;
+constexpr std::size_t kAuditedNameBytesMax = 256;
 
 // Escapes control characters and limits the length, because clients choose these names and must not be able to forge
 // log lines.
 std::string printable(std::string_view name) {
   std::string text;
-  for (const char c : name.substr(0, kNameBytesMax)) {
+  for (const char c : name.substr(0, kAuditedNameBytesMax)) {
     const auto byte = static_cast<unsigned char>(c);
     if (byte < ' ' || byte == 0x7f)
       text += fmt::format("\\x{:02x}", byte);
     else
       text += c;
   }
-  if (name.size() > kNameBytesMax) text += "...";
+  if (name.size() > kAuditedNameBytesMax) text += "...";
   return text;
 }
 

@@ -18,7 +18,7 @@ using ::testing::MatchesRegex;
 using ::testing::Not;
 using ::testing::UnorderedElementsAre;
 
-Tenant make_tenant(const std::string& name, const std::string& secret = "secret") {
+Tenant tenant_with_secret(const std::string& name, const std::string& secret = "secret") {
   Tenant::Parts parts{
       {}, std::make_shared<MetadataImage>(), std::make_shared<NodeNumbers>(), std::make_shared<TenantUsage>()};
   parts.settings.name = name;
@@ -77,7 +77,7 @@ struct TenantAudit : ::testing::Test {
 
   ManualClock clock;
   fs::path directory;
-  const Tenant acme = make_tenant("acme"), other = make_tenant("acme-2");
+  const Tenant acme = tenant_with_secret("acme"), other = tenant_with_secret("acme-2");
   std::optional<AuditLog> audit;
 };
 
@@ -193,7 +193,7 @@ TEST_F(TenantAudit, ALineThatExceedsTheQueueIsCounted) {
 }
 
 TEST_F(TenantAudit, RemovalTakesAllFilesOfTheTenantAndNoOthers) {
-  const Tenant later = make_tenant("acme", "later");
+  const Tenant later = tenant_with_secret("acme", "later");
   for (const std::string& name :
        {name_of(acme), name_of(acme) + ".1", "acme." + acme.cluster_id() + ".changes.log", std::string("acme.log")})
     std::ofstream(directory / name) << "text\n";

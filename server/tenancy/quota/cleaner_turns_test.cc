@@ -10,7 +10,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-struct CleanerTurnsTest : testing::Test {
+struct CleanerTurnsTest : ::testing::Test {
   static Task<bool> as_task(std::function<void()> steps) {
     steps();
     co_return true;

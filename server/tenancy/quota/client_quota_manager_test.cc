@@ -15,7 +15,7 @@ namespace {
 using std::chrono::milliseconds;
 
 // Runs three shards in turns on the test's thread, with clients on each of them.
-class ClientQuotaManagerTest : public testing::Test {
+class ClientQuotaManagerTest : public ::testing::Test {
  protected:
   static constexpr std::size_t kShards = 3;
 

@@ -9,7 +9,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-struct FairOrderTest : testing::Test {
+struct FairOrderTest : ::testing::Test {
   // Serves members that always have more work.  Returns the microseconds that each has got.
   std::array<double, 3> serve(std::chrono::microseconds time, std::array<std::chrono::microseconds, 3> turns) {
     std::array<double, 3> got{};

@@ -13,7 +13,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-struct IpQuotasTest : testing::Test {
+struct IpQuotasTest : ::testing::Test {
   static constexpr std::chrono::seconds kLookUpTimeout{2};
   static constexpr std::int32_t kUnlimited = INT32_MAX;
 

@@ -8,7 +8,7 @@ namespace muir::server {
 namespace {
 
 // "-": absent; "*": the default.
-QuotaName name_of(const std::string& word) {
+QuotaName quota_name_of(const std::string& word) {
   if (word == "-") return {};
   return word == "*" ? QuotaName::any() : QuotaName::given(word);
 }
@@ -24,7 +24,7 @@ TEST(QuotaLimits, ResolveLikeKafka) {
     if (what == "quotas") {
       limits = {};
     } else if (what == "set") {
-      limits.set(QuotaType::fetch, name_of(user), name_of(client), std::stod(bound));
+      limits.set(QuotaType::fetch, quota_name_of(user), quota_name_of(client), std::stod(bound));
     } else {
       const auto limit = limits.resolve(QuotaType::fetch, user, client == "-" ? "" : client);
       ASSERT_EQ(limit.has_value(), bound != "-");

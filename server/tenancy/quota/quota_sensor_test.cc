@@ -100,7 +100,7 @@ TEST(QuotaSensor, ReturnsTheTokensOfMutations) {
 
 // Tests clients that wait for their throttle time.  For any distribution of requests, their long-term rate is the quota
 // and not more, and clients below the quota are not delayed.
-class QuotaSensorLongRun : public testing::Test {
+class QuotaSensorLongRun : public ::testing::Test {
  protected:
   const unsigned seed = std::random_device{}();
   std::mt19937 random{seed};

@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 
 constexpr Instant kNow{1h};
 
-struct RateLimitTest : testing::Test {
+struct RateLimitTest : ::testing::Test {
   RateLimitTest() { limit.set_rate(1000); }
   RateLimit limit{100ms};
 };

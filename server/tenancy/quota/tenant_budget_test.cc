@@ -9,7 +9,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-struct TenantBudgetTest : testing::Test {
+struct TenantBudgetTest : ::testing::Test {
   void follow() { budget.follow(limits, ++version, now); }
 
   TenantBudget budget{std::make_shared<TenantUsage>(), {}, {}};

@@ -9,7 +9,7 @@ using namespace std::chrono_literals;
 
 // Runs one shard on a clock that only requests move.  A request takes one millisecond, and a connection sends the next
 // one at once.
-struct TenantSchedulerTest : testing::Test {
+struct TenantSchedulerTest : ::testing::Test {
   struct Client {
     std::shared_ptr<TenantUsage> usage = std::make_shared<TenantUsage>();
     std::shared_ptr<TenantShare> share;

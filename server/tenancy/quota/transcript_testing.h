@@ -19,7 +19,7 @@ inline void for_each_line(const std::string& name, const std::function<void(std:
     SCOPED_TRACE(name + ":" + std::to_string(number) + ": " + text);
     std::istringstream words(text);
     line(words);
-    if (testing::Test::HasFailure()) return;
+    if (::testing::Test::HasFailure()) return;
   }
 }
 

@@ -15,7 +15,7 @@ using wire::ProduceRequest;
 using wire::ProduceResponse;
 
 // Compares the short cuts with the walk over the schema, for random messages of every version.
-struct ProduceTranslation : testing::Test {
+struct ProduceTranslation : ::testing::Test {
   static constexpr int kMessages = 300;
 
   ProduceTranslation() { std::cout << "seed " << seed << "\n"; }

@@ -20,7 +20,7 @@ void for_each_model_seed(std::uint64_t count, const char* filter, Run run) {
   for (std::uint64_t seed = first; seed < first + count; ++seed) {
     run(seed);
     if (!::testing::Test::HasFailure()) continue;
-    std::cerr << "again: MUIR_MODEL_SEED=" << seed << " storage_log_test --gtest_filter=" << filter << "\n";
+    std::cerr << "again: MUIR_MODEL_SEED=" << seed << " storage_test --gtest_filter=" << filter << "\n";
     return;
   }
 }

@@ -10,8 +10,8 @@
 namespace muir::storage {
 namespace {
 
-constexpr std::int16_t kVersion = 1;
-constexpr std::size_t kCrcAt = 2;
+constexpr std::int16_t kSnapshotVersion = 1;
+constexpr std::size_t kSnapshotCrcAt = 2;
 constexpr std::size_t kEntriesAt = 6;  // Where what the CRC covers begins: the count.
 constexpr std::size_t kHeaderBytes = 10;
 constexpr std::size_t kEntryBytes = 46;
@@ -54,18 +54,18 @@ OwnedBytes encode_producer_snapshot(const ProducerState& state) {
   std::sort(entries.begin(), entries.end(), [](auto* a, auto* b) { return a->producer_id < b->producer_id; });
 
   OwnedBytes bytes(kHeaderBytes + entries.size() * kEntryBytes);
-  store_big_endian(bytes.data(), kVersion);
+  store_big_endian(bytes.data(), kSnapshotVersion);
   store_big_endian(bytes.data() + kEntriesAt, static_cast<std::int32_t>(entries.size()));
   for (std::size_t i = 0; i < entries.size(); ++i)
     encode_entry(bytes.data() + kHeaderBytes + i * kEntryBytes, *entries[i]);
-  store_big_endian(bytes.data() + kCrcAt, wire::crc32c(ByteView(bytes).subspan(kEntriesAt)));
+  store_big_endian(bytes.data() + kSnapshotCrcAt, wire::crc32c(ByteView(bytes).subspan(kEntriesAt)));
   return bytes;
 }
 
 Result<std::vector<ProducerEntry>> decode_producer_snapshot(ByteView bytes) {
   if (bytes.size() < kHeaderBytes) return Errc::corrupt_snapshot;
-  if (load_big_endian<std::int16_t>(bytes.data()) != kVersion) return Errc::corrupt_snapshot;
-  if (load_big_endian<std::uint32_t>(bytes.data() + kCrcAt) != wire::crc32c(bytes.subspan(kEntriesAt)))
+  if (load_big_endian<std::int16_t>(bytes.data()) != kSnapshotVersion) return Errc::corrupt_snapshot;
+  if (load_big_endian<std::uint32_t>(bytes.data() + kSnapshotCrcAt) != wire::crc32c(bytes.subspan(kEntriesAt)))
     return Errc::corrupt_snapshot;
   const auto count = load_big_endian<std::int32_t>(bytes.data() + kEntriesAt);
   // Bytes behind the last entry are covered by the CRC and ignored, as Kafka does.

@@ -9,7 +9,7 @@
 namespace muir::storage {
 namespace {
 
-struct EpochCheck {
+struct EpochComparison {
   // Returns nothing if the batch is missing or has no epoch.
   Result<std::optional<BatchHeader>> batch_at(Offset offset) const {
     const std::size_t index = segments.floor(offset);
@@ -79,7 +79,7 @@ Result<bool> batches_contradict(const LeaderEpochs& epochs, const SegmentList& s
     offsets.push_back(entry.start_offset);
   }
   for (const Offset offset : offsets) {
-    const auto is_contradicted = EpochCheck{epochs, segments, are_in_doubt}.is_contradicted_at(offset);
+    const auto is_contradicted = EpochComparison{epochs, segments, are_in_doubt}.is_contradicted_at(offset);
     if (!is_contradicted || *is_contradicted) return is_contradicted;
   }
   return false;

@@ -1,4 +1,5 @@
 // A partition's directory with hostile files: opening it ends with a Log that works, or with an error.
+// fuzz runs: 16000
 #include <cstddef>
 #include <cstdint>
 

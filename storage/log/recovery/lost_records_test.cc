@@ -9,7 +9,7 @@
 namespace muir::storage {
 namespace {
 
-using Names = std::set<PartitionName>;
+using PartitionNames = std::set<PartitionName>;
 
 const PartitionName kName{"t", PartitionId{0}};
 
@@ -37,9 +37,9 @@ struct LostRecordsTest : ::testing::Test, testing::LogBench {
 };
 
 TEST_F(LostRecordsTest, AnIntactLogHasLostNothing) {
-  EXPECT_EQ(find().present, Names{kName});
-  EXPECT_EQ(find().shortened, Names{});
-  EXPECT_EQ(find().missing, Names{});
+  EXPECT_EQ(find().present, PartitionNames{kName});
+  EXPECT_EQ(find().shortened, PartitionNames{});
+  EXPECT_EQ(find().missing, PartitionNames{});
 }
 
 TEST_F(LostRecordsTest, FindsALostEndOfEveryLength) {
@@ -47,7 +47,7 @@ TEST_F(LostRecordsTest, FindsALostEndOfEveryLength) {
   ASSERT_FALSE(disk.content(path).empty());
   while (!disk.content(path).empty()) {
     disk.lose_last_bytes(path, 1);
-    EXPECT_EQ(find().shortened, Names{kName}) << disk.content(path).size();
+    EXPECT_EQ(find().shortened, PartitionNames{kName}) << disk.content(path).size();
   }
 }
 
@@ -55,43 +55,43 @@ TEST_F(LostRecordsTest, FindsAnEndOfZeros) {
   OwnedBytes bytes = disk.content(last_file(".log"));
   std::fill(bytes.end() - 30, bytes.end(), std::byte{0});
   disk.put(last_file(".log"), bytes);
-  EXPECT_EQ(find().shortened, Names{kName});
+  EXPECT_EQ(find().shortened, PartitionNames{kName});
 }
 
 TEST_F(LostRecordsTest, FindsMissingSegments) {
   while (!last_file(".log").empty()) {
     ASSERT_TRUE(disk.remove(last_file(".log")).get());
-    EXPECT_EQ(find().shortened, Names{kName});
+    EXPECT_EQ(find().shortened, PartitionNames{kName});
   }
 }
 
 TEST_F(LostRecordsTest, FindsAMissingDirectory) {
   ASSERT_TRUE(remove_partition_directory(disk, "/data/t-0").run_inline());
-  EXPECT_EQ(find().missing, Names{kName});
+  EXPECT_EQ(find().missing, PartitionNames{kName});
 }
 
 TEST_F(LostRecordsTest, AFutureLogIsNoMissingOne) {
   const std::string future = unique_directory_name("t", PartitionId{0}, kFutureDirSuffix);
   ASSERT_TRUE(disk.rename("/data/t-0", "/data/" + future).get());
-  EXPECT_EQ(find().missing, Names{});
+  EXPECT_EQ(find().missing, PartitionNames{});
 }
 
 TEST_F(LostRecordsTest, ADamagedIndexIsNoLoss) {
   disk.put(last_file(".index"), OwnedBytes{std::byte{0}, std::byte{0}, std::byte{0}, std::byte{5}});
-  EXPECT_EQ(find().shortened, Names{});
+  EXPECT_EQ(find().shortened, PartitionNames{});
 }
 
 TEST_F(LostRecordsTest, UsesTheHighWatermarkWithoutARecoveryPoint) {
   ASSERT_TRUE(disk.rename("/data/recovery-point-offset-checkpoint", "/data/replication-offset-checkpoint").get());
-  EXPECT_EQ(find().shortened, Names{});
+  EXPECT_EQ(find().shortened, PartitionNames{});
   disk.lose_last_bytes(last_file(".log"), 1);
-  EXPECT_EQ(find().shortened, Names{kName});
+  EXPECT_EQ(find().shortened, PartitionNames{kName});
 }
 
 TEST_F(LostRecordsTest, LeavesACrashToRecovery) {
   ASSERT_TRUE(remove_clean_shutdown(disk, "/data").run_inline());
   disk.lose_last_bytes(last_file(".log"), 1);
-  EXPECT_EQ(find().shortened, Names{});
+  EXPECT_EQ(find().shortened, PartitionNames{});
 }
 
 }  // namespace

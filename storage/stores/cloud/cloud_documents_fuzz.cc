@@ -1,4 +1,5 @@
 // Any bytes as a response of a store or of a service for credentials, alone and inside the expected documents.
+// fuzz runs: 20000
 #include <algorithm>
 #include <cstdlib>
 #include <string>

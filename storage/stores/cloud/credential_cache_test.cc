@@ -5,7 +5,7 @@
 namespace muir::storage {
 namespace {
 
-class CachedCredentials : public testing::Test {
+class CachedCredentials : public ::testing::Test {
  protected:
   CredentialResult after(int seconds) {
     clock_.advance(std::chrono::seconds(seconds));

@@ -26,7 +26,7 @@ std::string jwt_part(std::string_view bytes) {
 }
 
 // Returns null for any other text.
-std::shared_ptr<EVP_PKEY> parse_rsa_key(const std::string& pem) {
+std::shared_ptr<EVP_PKEY> parse_account_key(const std::string& pem) {
   const std::shared_ptr<BIO> input(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), BIO_free);
   const auto no_password = [](char*, int, int, void*) { return -1; };
   const std::shared_ptr<EVP_PKEY> key(PEM_read_bio_PrivateKey(input.get(), nullptr, no_password, nullptr),
@@ -60,7 +60,7 @@ StoreResult<CredentialSource> service_account_source(const CloudFields& fields) 
   if (!url) return url.error();
   const std::string email = field_of(fields, "client_email");
   if (!is_word_with(email, "@.-_+:")) return store_rejection("client_email must name a service account");
-  const auto key = parse_rsa_key(field_of(fields, "private_key"));
+  const auto key = parse_account_key(field_of(fields, "private_key"));
   if (!key) return store_rejection("private_key must be an RSA key in PEM");
   return [url, email, key](CloudTransport& transport) -> CredentialResult {
     const std::int64_t now = system_clock().wall_ms() / 1000;

@@ -1,3 +1,5 @@
+// test compat/simulation/system tier=deep seconds=300 cpus=1: {build}/simulated_system_test
+
 // Tests the simulated system through the C library, as the product uses it.
 #include <future>
 #include <mutex>

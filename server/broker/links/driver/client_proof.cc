@@ -25,10 +25,10 @@ NodeId find_strict_broker(const MetadataImage& image) {
   return kNoNode;
 }
 
-class ClientProof {
+class SourceClients {
  public:
   // `tenant` may be null.
-  ClientProof(LinkContext& context, const SwitchFacts& facts, const LinkNames& names, const Tenant* tenant)
+  SourceClients(LinkContext& context, const SwitchFacts& facts, const LinkNames& names, const Tenant* tenant)
       : names_(names),
         broker_(context.config()),
         authorizer_(tenant != nullptr ? tenant->authorizer() : context.services().authorizer),
@@ -199,7 +199,7 @@ Task<LinkResult<LinkFindings>> prove_clients(LinkContext& context, SourceCluster
   if (!names) co_return names.error();
   const auto tenant = find_link_tenant(context, source.settings());
   if (!tenant) co_return tenant.error();
-  ClientProof proof(context, facts, *names, tenant->get());
+  SourceClients proof(context, facts, *names, tenant->get());
   const NodeId strict_broker = find_strict_broker(*context.image());
   for (const ProxyPoll* const proxy : facts.proxies.reports(facts.link)) {
     for (const std::string& client : proxy->old_clients) proof.check_old_client(client, strict_broker);

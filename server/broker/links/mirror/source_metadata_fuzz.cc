@@ -1,3 +1,4 @@
+// fuzz runs: 10000
 #include <cstddef>
 #include <cstdint>
 

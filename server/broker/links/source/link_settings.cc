@@ -117,7 +117,7 @@ LinkResult<std::shared_ptr<const re2::RE2>> read_patterns(const ConfigMap& setti
   return LinkError{fmt::format("{} must be regular expressions, separated by commas: {}", key, all->error()), true};
 }
 
-LinkResult<> read_source_keys(const KeyValues& values, LinkSettings& link) {
+LinkResult<> read_source_settings(const KeyValues& values, LinkSettings& link) {
   const auto servers = parse_bootstrap_servers(values.list("source.bootstrap.servers"));
   if (!servers || servers->empty())
     return LinkError{"source.bootstrap.servers must name brokers as HOST:PORT, separated by commas.", true};
@@ -185,7 +185,7 @@ LinkResult<LinkSettings> LinkSettings::read(const ConfigMap& settings) {
   if (link.replication_factor == 0) return LinkError{"replication.factor must be at least 1.", true};
   if (values->boolean("tenants.enable") && !link.tenant.empty())
     return LinkError{"A link carries either one tenant or all of them.", true};
-  if (const auto source = read_source_keys(*values, link); !source) return source.error();
+  if (const auto source = read_source_settings(*values, link); !source) return source.error();
   if (const auto checked = check_link_tenants(link); !checked) return checked.error();
   for (const auto& [key, filter] : {std::pair("topics", &link.topics), std::pair("groups", &link.groups),
                                     std::pair("transactional.ids", &link.transactional_ids)}) {

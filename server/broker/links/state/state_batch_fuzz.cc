@@ -1,5 +1,6 @@
 // Reads random bytes as batches and records of a source's internal topics, and as records of a link's topic.  No name
 // leaves the link's prefix, and the saved table equals the one in memory.
+// fuzz runs: 8000
 #include "server/broker/links/state/followed_partition_testing.h"
 #include "server/broker/links/state/link_documents.h"
 #include "wire/codec/reader.h"

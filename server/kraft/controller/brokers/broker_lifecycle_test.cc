@@ -14,7 +14,7 @@ using wire::ErrorCode;
 
 Replicas ids(std::initializer_list<std::int32_t> values) { return replicas_of(std::vector<std::int32_t>(values)); }
 
-class BrokerLifecycle : public testing::Test {
+class BrokerLifecycleRules : public ::testing::Test {
  protected:
   void start(std::int32_t brokers) {
     for (std::int32_t id = 1; id <= brokers; ++id) world.start_broker(id);
@@ -42,7 +42,7 @@ class BrokerLifecycle : public testing::Test {
   ControllerFixture world;
 };
 
-TEST_F(BrokerLifecycle, RegistersFencedWithTheOffsetAsEpoch) {
+TEST_F(BrokerLifecycleRules, RegistersFencedWithTheOffsetAsEpoch) {
   const auto offset = world.end();
 
   const auto response = world.register_broker(1, 7);
@@ -52,7 +52,7 @@ TEST_F(BrokerLifecycle, RegistersFencedWithTheOffsetAsEpoch) {
   EXPECT_TRUE(broker(1).is_fenced);
 }
 
-TEST_F(BrokerLifecycle, UnfencesOnceTheBrokerKnowsOfItsOwnRegistration) {
+TEST_F(BrokerLifecycleRules, UnfencesOnceTheBrokerKnowsOfItsOwnRegistration) {
   const auto response = world.register_broker(1, 7);
   wire::BrokerHeartbeatRequest request;
   request.broker_id = 1;
@@ -68,7 +68,7 @@ TEST_F(BrokerLifecycle, UnfencesOnceTheBrokerKnowsOfItsOwnRegistration) {
   EXPECT_FALSE(broker(1).is_fenced);
 }
 
-TEST_F(BrokerLifecycle, RefusesASecondProcessWhileTheFirstLives) {
+TEST_F(BrokerLifecycleRules, RefusesASecondProcessWhileTheFirstLives) {
   start(1);
 
   EXPECT_EQ(world.register_broker(1, 999).error_code, ErrorCode::DUPLICATE_BROKER_REGISTRATION);
@@ -77,7 +77,7 @@ TEST_F(BrokerLifecycle, RefusesASecondProcessWhileTheFirstLives) {
   EXPECT_EQ(world.register_broker(1, 999).error_code, ErrorCode::NONE);
 }
 
-TEST_F(BrokerLifecycle, KeepsBrokersThatTheControllerCouldNotHear) {
+TEST_F(BrokerLifecycleRules, KeepsBrokersThatTheControllerCouldNotHear) {
   start(1);
   constexpr std::chrono::seconds kStall{30};
   world.now += kStall;
@@ -91,7 +91,7 @@ TEST_F(BrokerLifecycle, KeepsBrokersThatTheControllerCouldNotHear) {
   EXPECT_TRUE(broker(1).is_fenced);
 }
 
-TEST_F(BrokerLifecycle, RefusesDirectoriesOfAnotherBroker) {
+TEST_F(BrokerLifecycleRules, RefusesDirectoriesOfAnotherBroker) {
   start(1);
   wire::BrokerRegistrationRequest request;
   request.broker_id = 2;
@@ -110,7 +110,7 @@ TEST_F(BrokerLifecycle, RefusesDirectoriesOfAnotherBroker) {
   EXPECT_EQ(answer(), ErrorCode::INCONSISTENT_CLUSTER_ID);
 }
 
-TEST_F(BrokerLifecycle, RefusesABrokerThatLacksAnyFinalizedFeature) {
+TEST_F(BrokerLifecycleRules, RefusesABrokerThatLacksAnyFinalizedFeature) {
   for (const auto missing : {"kraft.version", "transaction.version", "group.version", "share.version",
                              "streams.version", "eligible.leader.replicas.version"}) {
     wire::BrokerRegistrationRequest request;
@@ -131,7 +131,7 @@ TEST_F(BrokerLifecycle, RefusesABrokerThatLacksAnyFinalizedFeature) {
   }
 }
 
-TEST_F(BrokerLifecycle, RefusesAHeartbeatOfAnotherEpoch) {
+TEST_F(BrokerLifecycleRules, RefusesAHeartbeatOfAnotherEpoch) {
   start(1);
   wire::BrokerHeartbeatRequest request;
   request.broker_id = 1;
@@ -144,7 +144,7 @@ TEST_F(BrokerLifecycle, RefusesAHeartbeatOfAnotherEpoch) {
             ErrorCode::STALE_BROKER_EPOCH);
 }
 
-TEST_F(BrokerLifecycle, ElectsAnotherLeaderWhenTheLeaderFallsSilent) {
+TEST_F(BrokerLifecycleRules, ElectsAnotherLeaderWhenTheLeaderFallsSilent) {
   start(3);
   world.create("t", {{1, 2, 3}});
 
@@ -158,7 +158,7 @@ TEST_F(BrokerLifecycle, ElectsAnotherLeaderWhenTheLeaderFallsSilent) {
   EXPECT_TRUE(partition.elr.empty()) << "the ISR is not below min.insync.replicas";
 }
 
-TEST_F(BrokerLifecycle, KeepsWhoLeavesAShortIsrEligible) {
+TEST_F(BrokerLifecycleRules, KeepsWhoLeavesAShortIsrEligible) {
   start(2);
   set_min_isr("2");
   world.create("t", {{1, 2}});
@@ -174,7 +174,7 @@ TEST_F(BrokerLifecycle, KeepsWhoLeavesAShortIsrEligible) {
   EXPECT_EQ(world.partition("t").last_known_elr, ids({2}));
 }
 
-TEST_F(BrokerLifecycle, ElectsAnEligibleReplicaAsSoonAsItIsUnfenced) {
+TEST_F(BrokerLifecycleRules, ElectsAnEligibleReplicaAsSoonAsItIsUnfenced) {
   start(2);
   set_min_isr("2");
   world.create("t", {{1, 2}});
@@ -191,7 +191,7 @@ TEST_F(BrokerLifecycle, ElectsAnEligibleReplicaAsSoonAsItIsUnfenced) {
   EXPECT_EQ(partition.leader_recovery_state, LeaderRecoveryState::RECOVERED) << "nothing committed was lost";
 }
 
-TEST_F(BrokerLifecycle, TrustsARestartedBrokerOnlyAfterACleanShutdown) {
+TEST_F(BrokerLifecycleRules, TrustsARestartedBrokerOnlyAfterACleanShutdown) {
   start(2);
   set_min_isr("2");
   world.create("clean", {{1, 2}});
@@ -204,7 +204,7 @@ TEST_F(BrokerLifecycle, TrustsARestartedBrokerOnlyAfterACleanShutdown) {
   EXPECT_TRUE(world.partition("clean").elr.empty());
 }
 
-TEST_F(BrokerLifecycle, StopsAtOnceABrokerThatLeadsNothing) {
+TEST_F(BrokerLifecycleRules, StopsAtOnceABrokerThatLeadsNothing) {
   start(2);
 
   const auto answer = world.heartbeat(1, false, true);
@@ -214,7 +214,7 @@ TEST_F(BrokerLifecycle, StopsAtOnceABrokerThatLeadsNothing) {
   EXPECT_TRUE(broker(1).is_fenced);
 }
 
-TEST_F(BrokerLifecycle, MovesLeadersBeforeABrokerStops) {
+TEST_F(BrokerLifecycleRules, MovesLeadersBeforeABrokerStops) {
   start(2);
   world.create("t", {{1, 2}});
 
@@ -228,7 +228,7 @@ TEST_F(BrokerLifecycle, MovesLeadersBeforeABrokerStops) {
   EXPECT_TRUE(world.heartbeat(1, false, true).should_shut_down);
 }
 
-TEST_F(BrokerLifecycle, TakesFailedDirectoriesOffline) {
+TEST_F(BrokerLifecycleRules, TakesFailedDirectoriesOffline) {
   start(2);
   world.create("t", {{1, 2}});
   wire::BrokerHeartbeatRequest request;
@@ -243,7 +243,7 @@ TEST_F(BrokerLifecycle, TakesFailedDirectoriesOffline) {
   EXPECT_EQ(world.partition("t").isr, ids({2}));
 }
 
-TEST_F(BrokerLifecycle, CordonsDirectoriesAgainstNewReplicas) {
+TEST_F(BrokerLifecycleRules, CordonsDirectoriesAgainstNewReplicas) {
   start(2);
   wire::BrokerHeartbeatRequest request;
   request.broker_id = 1;
@@ -273,7 +273,7 @@ TEST_F(BrokerLifecycle, CordonsDirectoriesAgainstNewReplicas) {
             "The manual partition assignment includes broker 1, but all its log directories are cordoned.");
 }
 
-TEST_F(BrokerLifecycle, UnregistersABrokerForGood) {
+TEST_F(BrokerLifecycleRules, UnregistersABrokerForGood) {
   start(2);
   world.create("t", {{1, 2}});
   wire::UnregisterBrokerRequest request;
@@ -289,7 +289,7 @@ TEST_F(BrokerLifecycle, UnregistersABrokerForGood) {
   EXPECT_EQ(refused.error_message, "Broker ID 77 is not currently registered");
 }
 
-TEST_F(BrokerLifecycle, UnregistersAControllerButNotTheActiveOne) {
+TEST_F(BrokerLifecycleRules, UnregistersAControllerButNotTheActiveOne) {
   const auto unregister = [this](std::int32_t id) {
     wire::UnregisterControllerRequest request;
     request.controller_id = id;
@@ -304,7 +304,7 @@ TEST_F(BrokerLifecycle, UnregistersAControllerButNotTheActiveOne) {
   EXPECT_EQ(unregister(2), ErrorCode::CONTROLLER_ID_NOT_REGISTERED);
 }
 
-TEST_F(BrokerLifecycle, ElectsUncleanlyOnlyWhereTheTopicAllowsIt) {
+TEST_F(BrokerLifecycleRules, ElectsUncleanlyOnlyWhereTheTopicAllowsIt) {
   start(2);
   world.create("safe", {{1, 2}});
   world.create("lossy", {{1, 2}});

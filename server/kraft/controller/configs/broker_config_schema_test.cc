@@ -15,7 +15,7 @@
 namespace muir::server {
 namespace {
 
-class BrokerConfigSchemaTest : public testing::Test {
+class BrokerConfigSchemaTest : public ::testing::Test {
  protected:
   std::string problem(ConfigResourceType type, std::string_view name, const DynamicConfigs& wanted) const {
     const auto found = schema.problem_with(type, name, {}, wanted);

@@ -15,7 +15,7 @@ using wire::ErrorCode;
 
 Replicas node_ids(std::initializer_list<std::int32_t> values) { return replicas_of(std::vector<std::int32_t>(values)); }
 
-class PartitionRequests : public testing::Test {
+class PartitionRequests : public ::testing::Test {
  protected:
   PartitionRequests() {
     for (std::int32_t id = 1; id <= 3; ++id) world.start_broker(id);

@@ -22,7 +22,7 @@ Uuid new_disk(std::int32_t broker) { return Uuid::from_halves(8, 1000 + static_c
 Uuid second_disk(std::int32_t broker) { return Uuid::from_halves(7, 1000 + static_cast<std::uint64_t>(broker)); }
 
 // Three brokers and the topic "t" of one partition.  The parameter says whether the cluster has ELR.
-class LostDisks : public testing::TestWithParam<bool> {
+class LostDisks : public ::testing::TestWithParam<bool> {
  protected:
   LostDisks() {
     wire::FeatureLevelRecord elr;
@@ -279,7 +279,7 @@ TEST_P(LostDisks, AnOldReportHasToBeRepeated) {
   EXPECT_EQ(report_log(3, 50), 1);
 }
 
-INSTANTIATE_TEST_SUITE_P(WithAndWithoutElr, LostDisks, testing::Bool());
+INSTANTIATE_TEST_SUITE_P(WithAndWithoutElr, LostDisks, ::testing::Bool());
 
 TEST_P(LostDisks, TheLastLeaderIsNotElectedWithANewDisk) {
   lose_power_and_the_disk_of_the_leader();

@@ -27,18 +27,18 @@ constexpr std::string_view kClientId = "client-id";
 constexpr std::string_view kIp = "ip";
 
 // What a quota is counted in; an integral one must be a whole number that its type can hold.
-enum class QuotaType : std::uint8_t { real, int32, int64 };
+enum class QuotaValueType : std::uint8_t { real, int32, int64 };
 
 struct QuotaKey {
   std::string_view name;
-  QuotaType type;
+  QuotaValueType type;
 };
 
-constexpr QuotaKey kUserQuotas[] = {{"producer_byte_rate", QuotaType::int64},
-                                    {"consumer_byte_rate", QuotaType::int64},
-                                    {"request_percentage", QuotaType::real},
-                                    {"controller_mutation_rate", QuotaType::real}};
-constexpr QuotaKey kIpQuotas[] = {{"connection_creation_rate", QuotaType::int32}};
+constexpr QuotaKey kUserQuotas[] = {{"producer_byte_rate", QuotaValueType::int64},
+                                    {"consumer_byte_rate", QuotaValueType::int64},
+                                    {"request_percentage", QuotaValueType::real},
+                                    {"controller_mutation_rate", QuotaValueType::real}};
+constexpr QuotaKey kIpQuotas[] = {{"connection_creation_rate", QuotaValueType::int32}};
 
 ApiError invalid_quota(std::string message) { return {ErrorCode::INVALID_REQUEST, std::move(message)}; }
 
@@ -67,11 +67,11 @@ ApiError problem_with_entity(const DecideContext& context, const ClientQuotaEnti
   return {};
 }
 
-ApiError problem_with_range(std::string_view key, QuotaType type, double value) {
-  if (type == QuotaType::real) return {};
-  if (type == QuotaType::int32 && value > std::numeric_limits<std::int32_t>::max())
+ApiError problem_with_range(std::string_view key, QuotaValueType type, double value) {
+  if (type == QuotaValueType::real) return {};
+  if (type == QuotaValueType::int32 && value > std::numeric_limits<std::int32_t>::max())
     return invalid_quota(fmt::format("Proposed value for {} is too large for an INT.", key));
-  if (type == QuotaType::int64 && value > static_cast<double>(std::numeric_limits<std::int64_t>::max()))
+  if (type == QuotaValueType::int64 && value > static_cast<double>(std::numeric_limits<std::int64_t>::max()))
     return invalid_quota(fmt::format("Proposed value for {} is too large for a LONG.", key));
   constexpr double kFractionMax = 1e-6;
   if (std::abs(std::fmod(value, 1.0)) > kFractionMax)

@@ -8,7 +8,7 @@ namespace muir::server {
 namespace {
 
 // Broker 1 is the preferred leader of one partition, and broker 2 of all others.
-struct IrregularPartitionsTest : testing::Test {
+struct IrregularPartitionsTest : ::testing::Test {
   IrregularPartitionsTest() {
     for (std::int32_t id = 1; id <= 3; ++id) cluster.start_broker(id);
     cluster.create("idle", std::vector<std::vector<std::int32_t>>(1000, {2, 3}));

@@ -18,7 +18,7 @@ UsableBroker broker(std::int32_t id, const char* rack = nullptr, bool is_fenced 
 
 TEST(Placement, SpreadsEachPartitionOverTheRacks) {
   const auto seed = std::random_device{}();
-  SCOPED_TRACE(testing::Message() << "seed " << seed);
+  SCOPED_TRACE(::testing::Message() << "seed " << seed);
   std::mt19937_64 random(seed);
   std::vector<UsableBroker> brokers;
   for (std::int32_t id = 0; id < 9; ++id) brokers.push_back(broker(id, id % 3 == 0 ? "a" : id % 3 == 1 ? "b" : "c"));
@@ -46,7 +46,7 @@ TEST(Placement, GivesEachBrokerItsShareOfLeaders) {
 
 TEST(Placement, NeverRepeatsABrokerInAPartition) {
   const auto seed = std::random_device{}();
-  SCOPED_TRACE(testing::Message() << "seed " << seed);
+  SCOPED_TRACE(::testing::Message() << "seed " << seed);
   std::mt19937_64 random(seed);
   for (int round = 0; round < 200; ++round) {
     std::vector<UsableBroker> brokers;

@@ -12,7 +12,7 @@ namespace {
 
 using wire::ErrorCode;
 using Request = wire::CreateTopicsRequest;
-using Result = wire::CreateTopicsResponse::CreatableTopicResult;
+using TopicResult = wire::CreateTopicsResponse::CreatableTopicResult;
 
 Request request_for(std::string_view name, std::int32_t partitions = 1, std::int16_t replicas = 1) {
   Request request;
@@ -41,7 +41,7 @@ Request with_config(std::string_view name, std::string_view key, std::optional<s
   return request;
 }
 
-class CreateTopics : public testing::Test {
+class CreateTopics : public ::testing::Test {
  protected:
   CreateTopics() { world.start_broker(1); }
 

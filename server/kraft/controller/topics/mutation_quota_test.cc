@@ -25,7 +25,7 @@ struct Purse final : MutationQuota {
   }
 };
 
-class Mutations : public testing::Test {
+class Mutations : public ::testing::Test {
  protected:
   Mutations() {
     world.start_broker(1);

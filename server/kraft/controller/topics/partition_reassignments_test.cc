@@ -17,7 +17,7 @@ Replicas replica_ids(std::initializer_list<std::int32_t> values) {
   return replicas_of(std::vector<std::int32_t>(values));
 }
 
-class PartitionReassignments : public testing::Test {
+class PartitionReassignments : public ::testing::Test {
  protected:
   PartitionReassignments() {
     for (std::int32_t id = 1; id <= 4; ++id) world.start_broker(id);
@@ -217,11 +217,11 @@ TEST_F(PartitionReassignments, LogACleanElectionOfAReplicaThatJoinsTheIsrInTheSa
   const MetadataImage before = world.controller.image();
   set_isr({1, 2, 3, 4});
   const std::vector<ByteView> frames{ByteView(world.log.back())};
-  testing::internal::CaptureStdout();
+  ::testing::internal::CaptureStdout();
 
   ElectionLog().note(before, world.controller.image(), frames, "test", world.now);
 
-  const std::string log = testing::internal::GetCapturedStdout();
+  const std::string log = ::testing::internal::GetCapturedStdout();
   EXPECT_NE(log.find("Elected a leader partition=t-0 leader=4"), std::string::npos) << log;
 }
 

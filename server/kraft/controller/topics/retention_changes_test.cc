@@ -21,7 +21,7 @@ ControllerSettings keeping_settings() {
 }
 
 // The topic `audit` is on the brokers 2 and 3.  The controller's own file has seven days.
-struct RetentionChange : testing::Test, ControllerFixture {
+struct RetentionChange : ::testing::Test, ControllerFixture {
   RetentionChange() : ControllerFixture(keeping_settings()) {
     for (const int id : {2, 3, 4}) start_broker(id);
     create("audit", {{2, 3}});

@@ -18,7 +18,7 @@ std::string text_of(const Result& result) {
   return std::string(name(result.error_code)) + ": " + std::string(result.error_message.value_or("null"));
 }
 
-class TopicChanges : public testing::Test {
+class TopicChanges : public ::testing::Test {
  protected:
   TopicChanges() {
     world.start_broker(1);

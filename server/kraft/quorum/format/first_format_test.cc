@@ -14,7 +14,7 @@ using ::testing::Not;
 constexpr const char* kId = "4L6g3nShT-eMCtK--X86sw";
 const QuorumAddress kOwn{-1, "127.0.0.1", 20401}, kOther{-1, "127.0.0.1", 20402};
 
-class FirstStart : public testing::Test {
+class FirstStart : public ::testing::Test {
  protected:
   FirstStart() {
     config_.node_id = NodeId{1};

@@ -26,7 +26,7 @@ BrokerConfig two_directories() {
 
 FormatOptions standalone() { return {.cluster_id = kClusterId, .standalone = true}; }
 
-class Format : public testing::Test {
+class Format : public ::testing::Test {
  protected:
   CommandOutcome format(const BrokerConfig& config, const FormatOptions& options) {
     return format_storage(disk_, config, options, clock_);

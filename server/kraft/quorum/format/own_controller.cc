@@ -16,7 +16,7 @@ namespace {
 
 using Addresses = std::set<std::string>;
 
-void add(const sockaddr* address, Addresses& to) {
+void add_address(const sockaddr* address, Addresses& to) {
   if (address == nullptr || (address->sa_family != AF_INET && address->sa_family != AF_INET6)) return;
   const void* bytes = &reinterpret_cast<const sockaddr_in*>(address)->sin_addr;
   if (address->sa_family == AF_INET6) bytes = &reinterpret_cast<const sockaddr_in6*>(address)->sin6_addr;
@@ -26,7 +26,8 @@ void add(const sockaddr* address, Addresses& to) {
 
 Addresses resolve(const std::string& host) {
   Addresses found;
-  for (const sockaddr_storage& address : addresses_of(host)) add(reinterpret_cast<const sockaddr*>(&address), found);
+  for (const sockaddr_storage& address : addresses_of(host))
+    add_address(reinterpret_cast<const sockaddr*>(&address), found);
   return found;
 }
 
@@ -34,7 +35,7 @@ Addresses addresses_of_interfaces() {
   Addresses found;
   ifaddrs* first = nullptr;
   if (::getifaddrs(&first) != 0) return found;
-  for (const ifaddrs* one = first; one != nullptr; one = one->ifa_next) add(one->ifa_addr, found);
+  for (const ifaddrs* one = first; one != nullptr; one = one->ifa_next) add_address(one->ifa_addr, found);
   ::freeifaddrs(first);
   return found;
 }

@@ -18,7 +18,7 @@ constexpr int kRecords = 80;  // Three segments.
 // The log has a directory of its own, so there is no .kafka_cleanshutdown in any case.
 enum class Stop { clean, crash };
 
-class DamagedMetadataLog : public testing::TestWithParam<Stop> {
+class DamagedMetadataLog : public ::testing::TestWithParam<Stop> {
  protected:
   void SetUp() override {
     world_.format();
@@ -81,7 +81,7 @@ TEST_P(DamagedMetadataLog, IsRefusedForAnyByteOfABatchThatMatters) {
     const std::size_t size = disk().content(path).size();
     for (const std::size_t batch : {size - 3 * batch_bytes_, size - batch_bytes_}) {
       for (std::size_t byte = 0; byte < batch_bytes_; ++byte) {
-        SCOPED_TRACE(testing::Message() << path << " at " << batch + byte);
+        SCOPED_TRACE(::testing::Message() << path << " at " << batch + byte);
         disk().flip_bit(path, batch + byte, 0);
         ASSERT_NO_FATAL_FAILURE(expect_refusal("has no intact batch at position"));
         disk().flip_bit(path, batch + byte, 0);
@@ -183,7 +183,7 @@ TEST_P(DamagedMetadataLog, IsOpenedIfOnlyTheFileWithItsEndIsDamaged) {
   expect_all_records();
 }
 
-INSTANTIATE_TEST_SUITE_P(After, DamagedMetadataLog, testing::Values(Stop::clean, Stop::crash),
+INSTANTIATE_TEST_SUITE_P(After, DamagedMetadataLog, ::testing::Values(Stop::clean, Stop::crash),
                          [](const auto& stop) { return stop.param == Stop::clean ? "ACleanStop" : "AKill"; });
 
 TEST(SyncedEndFile, DoesNotCountAfterAnotherProgramHasFollowedALaterLeader) {

@@ -13,7 +13,7 @@ using storage::ReplicaKey;
 using storage::VoterSet;
 
 constexpr const char* kDir = "/data/__cluster_metadata-0";
-const Uuid kDirectory = *Uuid::parse("dgq6giI-QAO5GJ6wZnbbKA");
+const Uuid kDirectoryId = *Uuid::parse("dgq6giI-QAO5GJ6wZnbbKA");
 
 // Both as Apache Kafka wrote them.
 TEST(QuorumStateFile, ReadsWhatKafkaWrites) {
@@ -29,7 +29,7 @@ TEST(QuorumStateFile, ReadsWhatKafkaWrites) {
 }
 
 TEST(QuorumStateFile, WritesWhatKafkaWritesAndAChecksum) {
-  const ElectionState voted{Epoch{8}, std::nullopt, ReplicaKey{NodeId{1}, kDirectory}};
+  const ElectionState voted{Epoch{8}, std::nullopt, ReplicaKey{NodeId{1}, kDirectoryId}};
   const VoterSet voters{{{.key = {NodeId{1}, {}}}, {.key = {NodeId{2}, {}}}}};
 
   EXPECT_EQ(format_quorum_state(voted, 1, voters),
@@ -43,7 +43,7 @@ TEST(QuorumStateFile, WritesWhatKafkaWritesAndAChecksum) {
 TEST(QuorumStateFile, NoFlippedBitChangesTheEpochTheLeaderOrTheVote) {
   for (const std::int16_t kraft_version : {std::int16_t{0}, std::int16_t{1}}) {
     const std::string text =
-        format_quorum_state({Epoch{1000002}, NodeId{5}, ReplicaKey{NodeId{1}, kDirectory}}, kraft_version, {});
+        format_quorum_state({Epoch{1000002}, NodeId{5}, ReplicaKey{NodeId{1}, kDirectoryId}}, kraft_version, {});
     const auto intact = parse_quorum_state(text);
     ASSERT_TRUE(intact);
     for (std::size_t bit = 0; bit < 8 * text.size(); ++bit) {
@@ -73,7 +73,7 @@ TEST(QuorumStateFile, RefusesWhatItDoesNotUnderstand) {
 // Power may fail at any operation: then the old vote is there, or the new one, and never neither.
 TEST(QuorumStateFile, SurvivesACrashAtAnyOperation) {
   const std::string before = format_quorum_state({Epoch{1}, NodeId{1}, std::nullopt}, 1, {});
-  const std::string after = format_quorum_state({Epoch{2}, std::nullopt, ReplicaKey{NodeId{1}, kDirectory}}, 1, {});
+  const std::string after = format_quorum_state({Epoch{2}, std::nullopt, ReplicaKey{NodeId{1}, kDirectoryId}}, 1, {});
   bool undisturbed = false;
   for (std::uint64_t fail_at = 0; !undisturbed; ++fail_at) {
     ASSERT_LT(fail_at, 100u);

@@ -1,0 +1,6 @@
+// What tests include in addition.
+#pragma once
+#include <random>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>

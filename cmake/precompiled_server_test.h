@@ -1,4 +1,0 @@
-// The same for the tests of the server.
-#pragma once
-#include "cmake/precompiled_server.h"
-#include "cmake/precompiled_test.h"
