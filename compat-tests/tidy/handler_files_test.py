@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/handler-files tier=deep seconds=60: {broker} run -- {}
 """Asks the broker at MUIR_BOOTSTRAP which APIs it serves: each has a handler file of its own, named as its schema."""
 
 import os

@@ -1,12 +1,16 @@
 #!/usr/bin/env python3
+# test lint/python tier=first seconds=300: {} python
+# test lint/cpp tier=deep seconds=1200 cpus=2: {} changed-cpp
 """lint.py python | cpp | changed-cpp: runs the linters on the files that are new since the first release.
 
-Moved files are not new.  `changed-cpp` leaves out the files that have not changed since CHECKED_COMMIT, because all of
-them take several minutes.  Exits with 77, which skips the test, where the history of the tree is missing.
+Moved files are not new.  `changed-cpp` leaves out the files that have not changed since CI last passed (changes.py), or else
+within the last day of commits, because all of them take long.
+Exits with 77, which skips the test, where the history of the tree is missing.
 """
 
 import collections
 import concurrent.futures
+import functools
 import os
 import pathlib
 import re
@@ -15,30 +19,36 @@ import subprocess
 import sys
 import tempfile
 
+from changes import git, passed_commit
 from harness.test_cache import python_environment
-from local_names import NEVER_BATCHED, TOP_FOLDERS
+from local_names import BATCHED, NEVER_BATCHED, batch_kind
+from source_tree import libraries_of, library_of
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
 FIRST_RELEASE = "c225ea9"
-CHECKED_COMMIT = "af7645e6"  # All new files were clean here.  Move it forward when `changed-cpp` gets slow.
+BATCH_FILES_MAX = 40
 SKIPPED = 77
 TESTS = ("compat-tests/", "_test.py")
 
 
-def files_since(commit: str, pattern: str, changes: str) -> list[str]:
-    """`changes` is a filter of `git diff`."""
-    known = subprocess.run(["git", "cat-file", "-e", f"{commit}^{{commit}}"], cwd=ROOT, stderr=subprocess.DEVNULL, check=False)
-    if known.returncode != 0:
-        print(f"the history of this clone does not reach {commit}: nothing was checked")
+@functools.cache
+def added_files() -> list[str]:
+    """A file that keeps its name within its library has moved, however much it has changed."""
+    try:
+        released = git("ls-tree", "-r", "--name-only", FIRST_RELEASE).splitlines()
+    except subprocess.CalledProcessError:
+        print(f"the history of this clone does not reach {FIRST_RELEASE}: nothing was checked")
         sys.exit(SKIPPED)
-    command = ["git", "diff", "--name-only", f"--diff-filter={changes}", "--find-renames=40%", commit, "--", pattern]
-    listed = subprocess.run(command, cwd=ROOT, check=True, capture_output=True, text=True).stdout
-    return [name for name in listed.splitlines() if (ROOT / name).exists()]
+    added = git("diff", "--name-only", "--diff-filter=A", "--find-renames=40%", "-l0", FIRST_RELEASE).splitlines()
+    libraries = libraries_of(ROOT)
+    former = {(library_of(name, libraries), os.path.basename(name)) for name in released if not (ROOT / name).exists()}
+    moved = {name for name in added if (library := library_of(name, libraries)) and (library, os.path.basename(name)) in former}
+    return [name for name in added if name not in moved and (ROOT / name).exists()]
 
 
 def new_files(pattern: str) -> list[str]:
-    return files_since(FIRST_RELEASE, pattern, "A")
+    return [name for name in added_files() if pathlib.PurePath(name).match(pattern)]
 
 
 def run(*command: str | pathlib.Path) -> bool:
@@ -60,16 +70,17 @@ def lint_python() -> bool:
 def batches(files: list[str]) -> list[list[str]]:
     """Groups the files that the build may compile together, so that their headers are parsed only once."""
     build = (ROOT / "CMakeLists.txt").read_text(encoding="utf-8")
-    compiled_alone = " ".join(re.findall(r"muir_compiled_alone\((.*?)\)", build, re.DOTALL)).split()
+    compiled_alone, libraries = re.findall(r"set\(MUIR_ALONE(.*?)\)", build, re.DOTALL)[0].split(), libraries_of(ROOT)
     groups = collections.defaultdict(list)
     for name in files:
-        is_alone = name in compiled_alone or NEVER_BATCHED.search(name) or not name.startswith(TOP_FOLDERS)
-        groups[name if is_alone else os.path.dirname(name), name.endswith(("_test.cc", "_testing.h"))].append(name)
-    return list(groups.values())
+        is_alone = name in compiled_alone or NEVER_BATCHED.search(name) or not name.startswith(BATCHED)
+        groups[name if is_alone else batch_kind(name, libraries)].append(name)
+    return [group[at:at + BATCH_FILES_MAX] for group in groups.values() for at in range(0, len(group), BATCH_FILES_MAX)]
 
 
 def clang_tidy(files: list[str]) -> bool:
-    """Also reports on the new headers that the files include.  Needs the generated headers of the release build."""
+    """Also reports on the new headers that the files include."""
+    subprocess.run(["cmake", "--build", ROOT / "build", "--target", "messages"], check=True, stdout=subprocess.DEVNULL)
     program = shutil.which("clang-tidy-22") or "clang-tidy-19"  # 22 skips system headers, and takes a third of the time.
     kerberos = subprocess.run(["pkg-config", "--cflags", "mit-krb5-gssapi"], check=True, capture_output=True, text=True)
     fuzzer = subprocess.run(["clang++-19", "-print-file-name=include"], check=True, capture_output=True, text=True)  # libFuzzer's headers.
@@ -99,7 +110,9 @@ def lint_cpp() -> bool:
 
 
 def lint_changed_cpp() -> bool:
-    changed = files_since(CHECKED_COMMIT, "*", "AMR")
+    day_before = int(git("log", "-1", "--format=%ct")) - 24 * 3600
+    start = passed_commit() or git("rev-list", "-1", f"--before={day_before}", "HEAD").strip() or FIRST_RELEASE
+    changed = git("diff", "--name-only", "--find-renames", "-l0", "-G^[^#]", start).splitlines()  # Includes alone do not count.
     return clang_tidy([name for name in new_files("*.cc") + new_files("*.h") if name in changed])
 
 

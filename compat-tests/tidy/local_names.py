@@ -1,22 +1,25 @@
-"""The sources of a folder are compiled in batches, so no two of them define the same name for themselves.
+"""The sources of a library are compiled in batches, so no two of them define the same name for themselves.
 
 A compiler would notice only those that share a batch today, and it would take two functions for overloads.
 
 No two headers define the same type either.  A linker would silently use the inline functions of one for both.
+Nor does a source define a type of a header's name, which another source of its batch may include.
 """
 
 import collections
 import json
-import pathlib
 import re
 import subprocess
 from collections.abc import Iterator
 from typing import Any
 
-from source_tree import SourceTree
+from includes import TOP_FOLDERS
+from source_tree import Library, SourceTree, library_of
 
-TOP_FOLDERS = ("wire", "storage", "auth", "server")
-NEVER_BATCHED = re.compile(r"(_fuzz|_bench|_testing|/main)\.cc$")
+NEVER_BATCHED = re.compile(r"(_fuzz|_bench|/main)\.cc$")
+SIMULATION = "compat-tests/faults/simulation/"
+BATCHED = (*TOP_FOLDERS, SIMULATION)
+TYPES = ("class", "struct", "union", "enum")
 NOT_A_NAME = re.compile(r"__anon|operator\b|(TYPED_|INSTANTIATE_)?TEST")
 ANONYMOUS = re.compile(r"(::)?__anon\w+")
 
@@ -25,7 +28,7 @@ Tag = dict[str, Any]
 
 def definitions(tree: SourceTree, suffix: str) -> Iterator[Tag]:
     """Yields the types, aliases, variables and functions that stand directly in a namespace."""
-    paths = [str(path) for path, _ in tree.of_kind(suffix) if path.parts[0] in TOP_FOLDERS and not NEVER_BATCHED.search(str(path))]
+    paths = [str(path) for path, _ in tree.of_kind(suffix) if str(path).startswith(BATCHED) and not NEVER_BATCHED.search(str(path))]
     command = ["ctags", "--output-format=json", "--fields=+KZt", "--fields-C++=+{specialization}", "--kinds-C++=cfgstuv",
                "-f", "-", "-L", "-"]
     lines = subprocess.run(command, input="\n".join(paths), cwd=tree.root, capture_output=True, text=True, check=True).stdout
@@ -40,23 +43,33 @@ def is_allowed(tags: list[Tag]) -> bool:
     return are_equal_aliases or all(tag["kind"] == "function" and not ANONYMOUS.search(tag.get("scope", "")) for tag in tags)
 
 
-def check_types_of_headers(tree: SourceTree) -> Iterator[str]:
-    by_name = collections.defaultdict(set)
+def check_types_of_headers(tree: SourceTree, local: list[Tag]) -> Iterator[str]:
+    shared = collections.defaultdict(list)
     for tag in definitions(tree, ".h"):
-        if tag["kind"] in ("class", "struct", "union", "enum") and "specialization" not in tag:
-            by_name[tag.get("scope", ""), tag["name"]].add(tag["path"])
-    for (_, name), paths in by_name.items():
-        first, *others = sorted(paths)
-        if others:
-            yield f"{first}: defines `{name}`, as {' and '.join(others)} does: share it or rename one"
+        if tag["kind"] in (*TYPES, "typedef") and "specialization" not in tag:
+            shared[tag.get("scope", ""), tag["name"]].append(tag)
+    clashes = [[tag for tag in tags if tag["kind"] in TYPES] for tags in shared.values()]
+    for tag in local:
+        if tag["kind"] in (*TYPES, "typedef") and ANONYMOUS.search(scope := tag.get("scope", "")):
+            scopes = {ANONYMOUS.sub("", scope), "muir"}
+            clashes += [[tag, other] for one in scopes for other in shared.get((one, tag["name"]), []) if not is_allowed([tag, other])]
+    for tags in clashes:
+        if len(paths := sorted({tag["path"] for tag in tags})) > 1:
+            yield f"{paths[0]}: defines `{tags[0]['name']}`, as {' and '.join(paths[1:])} does: share it or rename one"
 
 
-def check(tree: SourceTree) -> Iterator[str]:
-    yield from check_types_of_headers(tree)
+def batch_kind(path: str, libraries: dict[str, Library]) -> tuple[str | None, str]:
+    """Sources with the same result may share a batch."""
+    part = re.match(rf"{SIMULATION}(system/|libc/)?", path)
+    return part[0] if part else library_of(path, libraries), next(iter(re.findall(r"_(test|testing)\.", path)), "")
+
+
+def check(tree: SourceTree, libraries: dict[str, Library]) -> Iterator[str]:
+    local = list(definitions(tree, ".cc"))
+    yield from check_types_of_headers(tree, local)
     by_name = collections.defaultdict(list)
-    for tag in definitions(tree, ".cc"):
-        path = pathlib.PurePath(tag["path"])
-        by_name[path.parent, path.name.endswith("_test.cc"), ANONYMOUS.sub("", tag.get("scope", "")), tag["name"]].append(tag)
+    for tag in local:
+        by_name[batch_kind(tag["path"], libraries), ANONYMOUS.sub("", tag.get("scope", "")), tag["name"]].append(tag)
     for (*_, name), tags in by_name.items():
         paths = sorted({tag["path"] for tag in tags})
         if len(paths) > 1 and not is_allowed(tags):

@@ -1,6 +1,8 @@
-"""What has exactly one place: the mapping of our errors to Kafka's, and the handler of each API key."""
+"""What has exactly one place: the mapping of our errors to Kafka's, the handler of each API key, and each test's tier."""
 
 import re
+
+from harness.declared_tests import BEGINNING
 
 TO_WIRE = "server/errors/to_wire.cc"
 STATEMENT = re.compile(r"[;{}]")
@@ -35,3 +37,13 @@ def check_handlers(tree, api_names):
         file = re.sub(r"(?<=[a-z0-9])(?=[A-Z])", "_", name).lower() + ".cc"
         if not (tree.root / "server" / "handlers" / file).exists():
             yield f"server/handlers/{file}: {name} is advertised, and has no handler file of its own"
+
+
+def check_declarations(tree):
+    """A test script declares itself, unless another file runs it."""
+    scripts = {path: text for path, text in tree.of_kind(".py", ".sh", ".txt") if path.parts[0] in ("compat-tests", "dev")}
+    for path, text in scripts.items():
+        name = re.compile(rf"\b{path.stem}\b|\*browser_test" if path.stem.endswith("browser_test") else rf"\b{path.stem}\b")
+        if path.name.endswith("_test.py") and not BEGINNING.search(text) and not any(
+                name.search(other) for where, other in scripts.items() if where != path and "tidy" not in where.parts):
+            yield f"{path}: nothing runs it; declare its test as harness/declared_tests.py describes"

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/runners tier=first seconds=120
 """The runners of the tiers hide no failure and no skip, and that of a release continues where it has stopped."""
 
 import os
@@ -8,7 +9,10 @@ import subprocess
 import tempfile
 import unittest
 
+from changes import affected
+from harness.declared_tests import declarations, for_ctest
 from harness.paths import ROOT
+from source_tree import Library
 
 
 class Runners(unittest.TestCase):
@@ -58,6 +62,27 @@ class Runners(unittest.TestCase):
             (self.tree / "compat-tests/allowed-skips.txt").write_text(listed)
             done = self.shell(f"{variables} python3 compat-tests/harness/slowest_tests.py run.xml")
             self.assertEqual((done.returncode, "== skipped" in done.stdout), (status, True))
+
+    def test_only_a_failed_test_keeps_the_logs_of_its_nodes(self) -> None:
+        cases = '<testcase name="a/b" time="1" status="fail"/><testcase name="a/c" time="1" status="run"/>'
+        (self.tree / "run.xml").write_text(f"<testsuite>{cases}</testsuite>")
+        node = "import pathlib; from harness.node_logs import keep_log; keep_log(log := pathlib.Path('log')); log.write_text('x')"
+        done = self.shell(f'export MUIR_TEST_LOGS=$PWD/logs PYTHONPATH=compat-tests; for name in a/b a/c; do MUIR_TEST_NAME=$name '
+                          f'python3 -c "{node}"; rm log; done; python3 compat-tests/harness/slowest_tests.py run.xml')
+        self.assertIn("logs/a-b", done.stdout)
+        self.assertEqual([(log.parent.name, log.read_text()) for log in self.tree.glob("logs/*/*")], [("a-b", "x")])
+
+    def test_a_declaration_goes_on_in_indented_lines_and_a_wrong_one_is_an_error(self) -> None:
+        self.write_program("tests/a", '# test a tier=deep seconds=5 cpus=1: {}\n#   "x y" {build}/z\n# test b tier=soon seconds=5')
+        first, second = declarations(self.tree / "tests")
+        self.assertIn("/tests/a]==] [==[x y]==] [==[out/z]==])", for_ctest(*first, "out"))
+        self.assertRaisesRegex(SystemExit, "cannot read", for_ctest, *second, "out")
+
+    def test_a_change_affects_its_library_and_those_above_and_an_unknown_one_all(self) -> None:
+        libraries = {"a": Library([], []), "b": Library(["a"], []), "c": Library(["b"], [])}
+        for changed, kind, names in [({"b/x.h"}, "fuzz", "bc"), ({"README.md"}, "fuzz", ""), ({"README.md"}, "unit", "abc"),
+                                     ({"cmake/x"}, "fuzz", "abc"), (None, "fuzz", "abc"), (set(), "unit", "")]:
+            self.assertEqual(affected(libraries, changed, kind), set(names))
 
 
 if __name__ == "__main__":

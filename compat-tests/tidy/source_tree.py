@@ -1,7 +1,8 @@
-"""The files of the tree that somebody wrote, and the graph of folders that CMakeLists.txt declares."""
+"""The files of the tree that somebody wrote, and the table of libraries that CMakeLists.txt declares."""
 
 import pathlib
 import re
+from typing import NamedTuple
 
 NOT_OURS = {".git", "build", "build-optimized", "data", "__pycache__"}
 SHEBANGS = {"bash": ".sh", "sh": ".sh", "python3": ".py"}
@@ -38,17 +39,25 @@ class SourceTree:
         return SHEBANGS.get(re.split(r"[/ ]", first.strip())[-1], "")
 
 
-def folder_graph(cmake_text):
-    """{folder: folders it may include}, from the lines of CMakeLists.txt that declare libraries."""
-    text = re.sub(r"#[^\n]*", "", cmake_text)
-    graph = {}
-    for arguments in re.findall(r"^\s*muir_(?:library|messages|handlers)\(([^)]*)\)", text, re.MULTILINE):
-        words = arguments.split()
-        allowed, keyword = set(), None
-        for word in words[1:]:
-            if word.isupper():
-                keyword = word
-            elif keyword in ("DEPENDS", "TEST_DEPENDS"):
-                allowed.add(word)
-        graph[words[0]] = allowed
-    return graph
+class Library(NamedTuple):
+    uses: list[str]
+    folders: list[str]  # From the lowest.
+
+
+def libraries_of(root: pathlib.Path) -> dict[str, Library]:
+    """Reads the lines `muir_library` of the root CMakeLists.txt, in their order."""
+    text = re.sub(r"#[^\n]*", "", (root / "CMakeLists.txt").read_text(encoding="utf-8"))
+    libraries = {}
+    for name, rest in re.findall(r"^muir_library\(([\w/]+)([^)]*)\)", text, re.MULTILINE):
+        lists = {keyword: words.split() for keyword, words in re.findall(r"([A-Z]+)([^A-Z]*)", rest)}
+        libraries[name] = Library(lists.get("USES", []), [str(pathlib.PurePath(name, part)) for part in lists.get("PARTS", ["."])])
+    return libraries
+
+
+def library_of(path: str, libraries: dict[str, Library]) -> str | None:
+    return next((name for name in libraries if path.startswith(f"{name}/")), None)
+
+
+def used_by(name: str, libraries: dict[str, Library]) -> set[str]:
+    """Returns the libraries below this one, also those that it uses through others."""
+    return {lower for used in libraries[name].uses for lower in (used, *used_by(used, libraries))}

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""tidy.py [ROOT]: checks the tree against its own rules and prints a line for each breach; --graph prints its folders."""
+# test tidy tier=first seconds=180
+"""tidy.py [ROOT]: checks the tree against its own rules and prints a line for each breach; --graph prints its libraries."""
 
 import pathlib
 import sys
@@ -13,31 +14,32 @@ import names
 import one_place
 import python_imports
 import reference_version
-from source_tree import SourceTree, folder_graph
+from source_tree import SourceTree, libraries_of, used_by
 
 HERE = pathlib.Path(__file__).resolve().parent
 
 
 def complaints(root, api_names=()):
     tree = SourceTree(root)
-    graph = folder_graph((tree.root / "CMakeLists.txt").read_text(encoding="utf-8"))
+    libraries = libraries_of(tree.root)
     yield from doc_links.check(tree)
     yield from doc_paths.check(tree)
-    yield from includes.check(tree, graph)
+    yield from includes.check(tree, libraries)
     yield from lengths.check(tree)
-    yield from local_names.check(tree)
+    yield from local_names.check(tree, libraries)
     yield from names.check(tree)
     yield from one_place.check(tree)
     yield from python_imports.check(tree)
+    yield from one_place.check_declarations(tree)
     yield from reference_version.check(tree)
     yield from one_place.check_handlers(tree, api_names)
 
 
 def print_graph(root):
-    """The folders of the tree, each with those that it includes."""
-    graph = folder_graph((pathlib.Path(root) / "CMakeLists.txt").read_text(encoding="utf-8"))
-    for folder, targets in sorted(graph.items()):
-        print(f"{folder}: {' '.join(sorted(targets))}")
+    """The libraries of the tree, each with those that it may include."""
+    libraries = libraries_of(root)
+    for name in libraries:
+        print(f"{name}: {' '.join(sorted(used_by(name, libraries)))}")
 
 
 def main():

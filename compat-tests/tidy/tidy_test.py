@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test tidy/self tier=first seconds=180
 """Tidy itself: each rule is shown a tree that breaks it, and must say so; a good tree must pass."""
 
 import pathlib
@@ -8,15 +9,14 @@ import unittest
 import tidy
 
 CMAKE = """
-muir_library(wire/base)
-muir_library(wire/codec DEPENDS wire/base LINK Boost::json)
-muir_library(storage/log DEPENDS wire/base
-             wire/codec)
+muir_library(wire CORE PARTS base codec)
+muir_library(storage USES wire
+             PARTS log)
 muir_library(server/errors)
-muir_library(server/process)
-muir_library(server/net DEPENDS wire/base)
-muir_handlers(server/handlers DEPENDS wire/codec TEST_DEPENDS wire/base)
+muir_library(server/net USES wire)
+muir_library(server/handlers USES wire)
 """
+PROCESS = {"CMakeLists.txt": CMAKE + "muir_library(server/process PARTS start)\n"}
 GOOD = {
     "CMakeLists.txt": CMAKE,
     "wire/base/result.h": "#include <string>\n",
@@ -53,8 +53,19 @@ class Tidy(unittest.TestCase):
     def test_flags_an_include_in_a_test(self):
         self.assert_flags({"wire/base/a_test.cc": '#include "storage/log/log.h"\n'}, "wire/base/a_test.cc")
 
+    def test_passes_a_test_that_includes_a_higher_part_of_its_library(self):
+        self.assertEqual(self.complaints({"wire/base/a_test.cc": '#include "wire/codec/reader.h"\n'}), [])
+
     def test_flags_a_dependency_that_nothing_uses(self):
-        self.assert_flags({"CMakeLists.txt": CMAKE + "muir_library(wire/idle DEPENDS wire/base)\n"}, "wire/idle", "includes")
+        self.assert_flags({"CMakeLists.txt": CMAKE + "muir_library(auth USES wire)\n", "auth/a.h": ""}, "auth", "includes")
+
+    def test_flags_a_folder_that_the_architecture_lacks(self):
+        rows = "".join(f"| `{name}` | |\n" for name in ("wire/base", "wire/codec", "storage/log", "server/errors", "server/net"))
+        self.assert_flags({"docs/internals/architecture.md": rows}, "architecture.md", "server/handlers")
+
+    def test_flags_a_test_script_that_nothing_runs(self):
+        self.assert_flags({"compat-tests/faults/a_test.py": ""}, "a_test.py", "declare")
+        self.assertEqual(self.complaints({"compat-tests/faults/a_test.py": "", "compat-tests/faults/run.sh": "a_test.py"}), [])
 
     def test_flags_a_page_that_names_a_missing_file(self):
         page = {"docs/internals/life-of-a-request.md": "`wire/base/result.h`, then `wire/base/gone.h`\n"}
@@ -88,34 +99,26 @@ class Tidy(unittest.TestCase):
         self.assert_flags({"wire/base/a.cc": '#include "result.h"\n'}, "result.h", "root")
 
     def test_flags_a_folder_without_a_line(self):
-        self.assert_flags({"wire/other/a.cc": "int a;\n"}, "wire/other/a.cc", "no line")
-
-    def test_flags_an_upward_arrow_in_the_graph(self):
-        self.assert_flags({"CMakeLists.txt": CMAKE + "muir_library(wire/late DEPENDS storage/log)\n"}, "wire/late")
-
-    def test_flags_storage_depending_on_auth(self):
-        lines = "muir_library(auth/acl)\nmuir_library(storage/odd DEPENDS auth/acl)\n"
-        self.assert_flags({"CMakeLists.txt": CMAKE + lines}, "storage/odd", "auth/acl")
-
-    def test_flags_a_circle_of_folders(self):
-        lines = "muir_library(server/cli/a DEPENDS server/cli/b)\nmuir_library(server/cli/b DEPENDS server/cli/a)\n"
-        self.assert_flags({"CMakeLists.txt": CMAKE + lines}, "circle")
+        self.assert_flags({"wire/other/a.cc": "int a;\n"}, "wire/other/a.cc", "not in the table")
 
     def test_flags_a_dependency_that_is_not_declared(self):
-        self.assert_flags({"CMakeLists.txt": CMAKE + "muir_library(server/cli DEPENDS server/b)\n"}, "not declared")
+        self.assert_flags({"CMakeLists.txt": CMAKE + "muir_library(server/cli USES server/b)\n"}, "not declared")
 
     def test_flags_a_dependency_on_the_same_or_a_higher_floor(self):
-        for folder in "server/coordinator/host", "server/config":
-            self.assert_flags({"CMakeLists.txt": CMAKE + f"muir_library({folder} DEPENDS server/net)\n"}, folder, "floor 7")
+        for name, used in ("server/coordinator", "server/net"), ("server/config", "server/net"), ("auth", "storage"):
+            self.assert_flags({"CMakeLists.txt": CMAKE + f"muir_library({name} USES {used})\n"}, name, f"{used} on floor")
+
+    def test_flags_a_circle_of_libraries(self):
+        self.assert_flags({"CMakeLists.txt": CMAKE.replace("CORE", "USES storage")}, "wire on floor 0")
 
     def test_flags_a_folder_without_a_floor(self):
         self.assert_flags({"CMakeLists.txt": CMAKE + "muir_library(server/other)\n"}, "server/other", "no floor")
 
-    def test_flags_a_local_name_that_two_sources_of_a_folder_define(self):
+    def test_flags_a_local_name_that_two_sources_of_a_library_define(self):
         for one, other in (("constexpr int kMax = 1;", "constexpr int kMax = 2;"), ("void f(int) {}", "void f(long) {}"),
                            ("using Id = int;", "using Id = long;"), ("struct Walk {};", "class Walk {};")):
-            self.assert_flags({"wire/base/a.cc": f"namespace {{\n{one}\n}}\n", "wire/base/b.cc": f"namespace {{\n{other}\n}}\n"},
-                              "wire/base/a.cc", "wire/base/b.cc")
+            self.assert_flags({"wire/base/a.cc": f"namespace {{\n{one}\n}}\n", "wire/codec/b.cc": f"namespace {{\n{other}\n}}\n"},
+                              "wire/base/a.cc", "wire/codec/b.cc")
 
     def test_flags_a_type_that_two_headers_define(self):
         self.assert_flags({"wire/base/a.h": "namespace n {\nclass Log {};\n}\n", "wire/codec/b.h": "namespace n {\nstruct Log {};\n}\n"},
@@ -123,7 +126,7 @@ class Tidy(unittest.TestCase):
 
     def test_passes_equal_local_names_that_never_meet(self):
         local = "namespace {\nusing Id = int;\nconstexpr int kMax = 1;\n}\n"
-        self.assertEqual(self.complaints({"wire/base/a.cc": local, "wire/base/a_test.cc": local, "wire/codec/a.cc": local,
+        self.assertEqual(self.complaints({"wire/base/a.cc": local, "wire/base/a_test.cc": local, "storage/log/a.cc": local,
                                           "wire/base/b.cc": f"namespace b {{\n{local}}}\n",
                                           "wire/base/c.cc": "namespace {\nusing Id = int;\n}\n"}), [])
 
@@ -169,12 +172,12 @@ class Tidy(unittest.TestCase):
         self.assert_flags({"server/errors/to_wire.cc": ""}, "to_wire")
 
     def test_flags_a_second_place_that_names_the_release_of_kafka(self):
-        constant = {"server/process/start/version.h": 'auto kKafkaVersion = "9.8.7";\n', "README.md": "Apache Kafka 9.8.7's\n"}
+        constant = {**PROCESS, "server/process/start/version.h": 'auto kKafkaVersion = "9.8.7";\n', "README.md": "Apache Kafka 9.8.7's\n"}
         self.assertEqual(self.complaints({**constant, "docs/a.md": "9.8.70, 19.8.7 and 9.8.7.1\n"}), [])
         self.assert_flags({**constant, "docs/a.md": "As Kafka 9.8.7.\n"}, "docs/a.md", "9.8.7")
 
     def test_flags_a_place_that_names_an_older_release_of_kafka(self):
-        constant = {"server/process/start/version.h": 'auto kKafkaVersion = "9.8.8";\n'}
+        constant = {**PROCESS, "server/process/start/version.h": 'auto kKafkaVersion = "9.8.8";\n'}
         self.assert_flags({**constant, "README.md": "Apache Kafka 9.8.7's\n"}, "README.md", "9.8.8")
 
     def test_flags_an_api_without_a_handler_file(self):
@@ -183,7 +186,7 @@ class Tidy(unittest.TestCase):
     def test_accepts_imports_of_the_own_subject_and_the_harness(self):
         scripts = {"compat-tests/harness/polling.py": "import time\ndef eventually(): pass\n",
                    "compat-tests/faults/node/load.py": "from harness.polling import eventually\n",
-                   "compat-tests/faults/cluster/a_test.py": "from faults.node import load\n",
+                   "compat-tests/faults/cluster/a.py": "from faults.node import load\n",
                    "compat-tests/bench/proxy.py": "", "compat-tests/bench/bench.py": "import proxy\n"}
         self.assertEqual(self.complaints(scripts), [])
 
