@@ -6,10 +6,13 @@ packages_build=(g++ cmake ninja-build mold ccache pkg-config python3 "libboost$b
   "libboost-url$boost-dev" libfmt-dev libspdlog-dev libcli11-dev libre2-dev libxxhash-dev zlib1g-dev liblz4-dev libsnappy-dev libzstd-dev
   libssl-dev libkrb5-dev libsasl2-dev libcurl4-openssl-dev libpugixml-dev libprotozero-dev libbenchmark-dev)
 packages_plugins=(libsasl2-modules libsasl2-modules-db libsasl2-modules-gssapi-mit)
-packages_test=(libgtest-dev libgmock-dev clang-19 libclang-rt-19-dev clang-format-19 universal-ctags git librdkafka-dev kcat
-  openjdk-17-jdk-headless maven openssl python3-venv python3-yaml strace e2fsprogs iproute2 nftables prometheus
-  krb5-kdc krb5-admin-server krb5-user libsasl2-modules libsasl2-modules-gssapi-mit sasl2-bin slapd
-  "libboost-context$boost-dev" curl jq netcat-openbsd procps gnuplot-nox json-schema-test-suite)
+packages_format=(clang-format-19 git)
+# What `./dev test` runs, and what all other tests may need.
+packages_first=("${packages_format[@]}" libgtest-dev libgmock-dev "libboost-context$boost-dev" universal-ctags librdkafka-dev kcat
+  openjdk-17-jdk-headless maven openssl python3-venv krb5-kdc krb5-admin-server krb5-user libsasl2-modules libsasl2-modules-gssapi-mit)
+command -v npm >/dev/null || packages_first+=(nodejs npm)  # Node may have come from elsewhere, and Debian's would be in the way.
+packages_test=("${packages_first[@]}" clang-19 libclang-rt-19-dev python3-yaml strace e2fsprogs iproute2 nftables prometheus
+  sasl2-bin slapd curl jq netcat-openbsd procps gnuplot-nox json-schema-test-suite)
 packages_lint=("clang-tidy-$clang_tidy")
 packages_package=(dpkg-dev file debootstrap systemd-container)
 packages_release=(dpkg-dev file rpm zstd)
@@ -27,8 +30,6 @@ packages_bench=(iproute2)
 packages_bench_proxy=(valgrind)
 packages_image=(buildah debootstrap ccache maven python3-yaml)
 packages_kubernetes=(iproute2 iptables jq kcat zstd)
-# Node and Cargo may have come from elsewhere, and then Debian's own would be in the way.
-command -v npm >/dev/null || packages_test+=(nodejs npm)
 command -v cargo >/dev/null || packages_suites+=(cargo-web rustc-web)
 
 # Other systems lack apt, or its packages have other names or are too old.
@@ -51,6 +52,10 @@ install_packages() {
     done
   done
   [[ ${#missing[@]} -gt 0 ]] || return 0
+  # A later package would upgrade the compiler or these headers, and the compiler cache would then match nothing.
+  [[ " ${missing[*]} " != *" ccache "* ]] ||
+    missing+=("${packages_build[@]}" libc6-dev linux-libc-dev $(dpkg-query -W -f='${db:Status-Status} ${Package}\n' 'g++-[0-9]*' 2>/dev/null |
+      sed -n 's/^installed //p'))
   local sudo=()
   if [[ $(id -u) != 0 ]]; then
     if ! command -v sudo >/dev/null || ! sudo -v; then

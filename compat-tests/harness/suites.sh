@@ -72,7 +72,8 @@ takes_arguments() { [[ ${suite_commands[$1]:-} = *'"$@"'* ]]; }
 
 list_suites() {
   local name
+  echo "./dev suites runs the first ${#default_suites[@]} of these:"
   for name in "${suite_names[@]}"; do
-    printf '       ./dev suites %-36s%s\n' "$name$(! takes_arguments "$name" || echo ' [NAME ...]')" "${suite_purposes[$name]}"
+    printf './dev suites %-26s%s\n' "$name$(! takes_arguments "$name" || echo ' [NAME ...]')" "${suite_purposes[$name]}"
   done
 }
