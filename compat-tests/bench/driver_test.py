@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/bench-driver tier=rare seconds=120: {broker} run -- {}
 """`muir bench` against a running broker: every mode verifies what it reads, and says plainly what it cannot do."""
 
 import json

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/bench-findings tier=first seconds=60
 """Verdicts, stored results, the meter and the wait for many partitions, as the benchmarks use them."""
 
 import argparse

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/bench-groups tier=rare seconds=300: {} {build}/group_load
 """group_load_test.py PROGRAM: the load of `./dev bench groups` runs each scenario with a few members."""
 
 import concurrent.futures

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/bench-tenants tier=rare seconds=300: {} --few 10 --many 200 --pairs 1 --idle-seconds 0.1 --no-verdict
 """Compares what operations cost on three nodes with few and with many tenants, and measures what an idle tenant takes.
 
 Both clusters run at once and take turns.  Each tenant has host names, limits and a SCRAM user, and no topic.  A cost is the

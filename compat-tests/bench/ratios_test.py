@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/bench-ratios tier=first seconds=60
 """The arithmetic behind ./dev bench."""
 
 import unittest

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/bench-short-forms tier=rare seconds=600 cpus=1: {} {build}/librdkafka_load {build}/slow_syncs
 """short_forms_test.py LIBRDKAFKA_LOAD SLOW_SYNCS: the commands of `./dev bench` in SHORT_FORMS report every figure at tiny sizes."""
 
 import json

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/bench-transactions tier=rare seconds=240: {broker} run -- {} {build}/transaction_load
 """transaction_load_test.py PROGRAM: the load of `./dev bench transactions` against a running broker."""
 
 import json

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/invalid-text tier=deep seconds=180: {broker} run --set group.initial.rebalance.delay.ms=0 -- {}
 """Strings of requests that are not UTF-8: everywhere the client is told, and its names are found under, what Java makes of them."""
 
 import os

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/min-bytes tier=deep seconds=180: {broker} run --set group.initial.rebalance.delay.ms=0 -- {}
 """How long a Fetch waits for fetch.min.bytes: not at all where Apache Kafka finds enough bytes, in the response or not."""
 
 import os

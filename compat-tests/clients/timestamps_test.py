@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/timestamps tier=deep seconds=180: {broker} run --set group.initial.rebalance.delay.ms=0 -- {}
 """ListOffsets by time where records have none, one before 1970, or the time of their append; as Apache Kafka does it."""
 
 import gzip

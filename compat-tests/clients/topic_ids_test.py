@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/topic-ids tier=deep seconds=180: {broker} run --set group.initial.rebalance.delay.ms=0 -- {}
 """Requests and fetch sessions that name a topic by the id that it had before it was deleted and created again."""
 
 import os

@@ -14,6 +14,7 @@ import subprocess
 import uuid
 
 from harness.free_ports import free_ports
+from harness.node_logs import keep_log
 from harness.paths import HARNESS, ROOT
 from harness.polling import last_result
 from harness.raw_connection import RawConnection, api_versions_request
@@ -152,6 +153,7 @@ class Broker:
     def launch(self, outlives_us=False):
         """Starts the process, and does not wait."""
         environment = {**os.environ, **NO_CLOUD} if self.environment is None else {**NO_CLOUD, **self.environment}
+        keep_log(self.log)
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(
                 self.command(), cwd=self.directory, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log,

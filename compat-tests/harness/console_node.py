@@ -14,7 +14,7 @@ from harness.broker_process import Broker
 from harness.free_ports import free_ports
 from harness.polling import eventually
 from harness.record_batch import record_batch
-from harness.schema_client import Client, errors_in
+from harness.schema_client import Client, errors_in, one_batch
 from harness.tenants.belongings import first_heartbeat, topic
 from harness.tenants.hosting import Host
 
@@ -120,8 +120,7 @@ class ConsoleNode(Console):
         self.produce_batch(name, partition, record_batch(values, timestamp or int(time.time() * 1000)))
 
     def produce_batch(self, name: str, partition: int, records: bytes, transactional_id: str | None = None) -> None:
-        self.client.must("Produce", 12, acks=-1, timeout_ms=60_000, transactional_id=transactional_id,
-                         topic_data=[{"name": name, "partition_data": [{"index": partition, "records": records}]}])
+        self.client.must("Produce", 12, **one_batch(name, records, partition, transactional_id=transactional_id))
 
     def commit(self, group: str, name: str, offsets: list[int]) -> None:
         self.client.until(lambda response: not errors_in(response), "FindCoordinator", 3, key=group)

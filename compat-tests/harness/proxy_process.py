@@ -7,6 +7,7 @@ import subprocess
 
 from harness.broker_process import START_SECONDS_MAX, STOP_SECONDS_MAX, die_with_parent, muir_program
 from harness.free_ports import TRIES_MAX, free_ports, try_reserve
+from harness.node_logs import keep_log
 from harness.polling import last_result
 
 Settings = dict[str, str | int]
@@ -117,6 +118,7 @@ class Proxy:
         """Returns the address when the proxy accepts connections.  Raises ProxyRefusal if it ends instead."""
         self.write()
         position = self.log_size()
+        keep_log(self.log)
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(
                 [*self.runner, muir_program(), "proxy", str(self.file), *self.arguments], cwd=self.directory,

@@ -48,6 +48,12 @@ def errors_in(value: Any) -> set[str]:
     return own.union(*(errors_in(part) for part in value.values() if isinstance(part, (list, dict))))
 
 
+def one_batch(topic: str, records: bytes, partition: int = 0, **fields: Any) -> dict[str, Any]:
+    """Returns the fields of a Produce request for one partition."""
+    data = [{"name": topic, "partition_data": [{"index": partition, "records": records}]}]
+    return {"transactional_id": None, "acks": -1, "timeout_ms": 60_000, "topic_data": data, **fields}
+
+
 def request_frame(name: str, version: int, correlation_id: int = 1, client_id: str = "raw", /, **request: Any) -> bytes:
     """Returns a request with its header, without its length."""
     api = APIS[name]

@@ -1,11 +1,12 @@
 """slowest_tests.py RESULTS.xml...: the 20 tests that took longest, the skipped ones, and the end of the output of each that failed.
 
 Fails if there is no test at all, as when a name is misspelt.  With MUIR_FORBID_SKIPS=1 it also fails if a test was
-skipped that is not in compat-tests/allowed-skips.txt.
+skipped that is not in compat-tests/allowed-skips.txt.  Removes the logs of nodes, except those of failed tests.
 """
 
 import os
 import pathlib
+import shutil
 import sys
 import xml.etree.ElementTree as tree
 
@@ -27,6 +28,13 @@ def main() -> int:
     print(f"== the {min(SHOWN_MAX, len(cases))} slowest of {len(cases)} tests")
     for case, run in sorted(cases, key=lambda entry: -float(entry[0].get("time")))[:SHOWN_MAX]:
         print(f"{float(case.get('time')):8.1f} s  {case.get('name')} ({run})")
+    failed = {case.get("name", "").replace("/", "-") for case, _ in cases if case.get("status") == "fail"}
+    logs = os.environ.get("MUIR_TEST_LOGS")
+    for folder in sorted(pathlib.Path(logs).glob("*/")) if logs else []:
+        if folder.name in failed:
+            print(f"== the logs of a failed test's nodes are in {folder}")
+        else:
+            shutil.rmtree(folder)
     has_forbidden_skip = False
     for case, run in cases:
         is_skipped = case.find("skipped") is not None

@@ -1,7 +1,7 @@
 """Prints the build targets that the selected tests need: `test_targets.py PRESET CTEST_OPTION...`.
 
-A unit test and a fuzzer are programs of their own.  A test with the label "compat" may start build/muir, and names
-further programs among its arguments, some as NAME=PROGRAM.
+A unit test has its library among its labels, and a fuzzer is a program of its own.  A test with the label "compat"
+may start build/muir, and names further programs among its arguments, some as NAME=PROGRAM.
 """
 
 import json
@@ -14,10 +14,8 @@ from typing import Any
 def targets_of(test: dict[str, Any], build: pathlib.Path) -> set[str]:
     labels = next((entry["value"] for entry in test.get("properties", []) if entry["name"] == "LABELS"), [])
     command = test.get("command", [])
-    if "unit" in labels and command and pathlib.Path(command[0]).name.startswith("python"):
-        return set()
     if "unit" in labels:
-        return {test["name"].replace("/", "_") + "_test"}
+        return {f"{label}_test" for label in labels if label not in ("unit", "first")}
     if "fuzz" in labels:
         return {test["name"].removeprefix("fuzz/")}
     if "compat" not in labels:

@@ -13,7 +13,7 @@ from harness.paths import HARNESS
 from harness.polling import eventually, last_result
 from harness.record_batch import record_batch
 from harness.record_reader import HEADER, batches_of
-from harness.schema_client import TRANSIENT_ERRORS, Client, errors_in, shortened, try_call
+from harness.schema_client import TRANSIENT_ERRORS, Client, errors_in, one_batch, shortened, try_call
 from harness.schema_messages import Fields
 from harness.test_cache import kafka_jars, step
 
@@ -192,8 +192,7 @@ class Topic:
 
     def produce(self, batch: bytes, partition: int = 0, transactional_id: str | None = None) -> int:
         """Returns the base offset."""
-        response = self.call(partition, "Produce", 9, transactional_id=transactional_id, acks=-1, timeout_ms=60000,
-                             topic_data=[{"name": self.name, "partition_data": [{"index": partition, "records": batch}]}])
+        response = self.call(partition, "Produce", 9, **one_batch(self.name, batch, partition, transactional_id=transactional_id))
         assert not errors_in(response), response
         return int(response.responses[0].partition_responses[0].base_offset)
 

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/proxy/example tier=deep seconds=300
 """Runs the example at the start of docs/features/proxy.md as it stands, in a network of its own where its ports are free."""
 
 import os

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/proxy/fake-upstream tier=deep seconds=300
 """The proxy in front of brokers that the test plays itself: it sees every byte, and can send wrong ones."""
 
 import concurrent.futures

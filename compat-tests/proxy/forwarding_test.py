@@ -1,15 +1,16 @@
 #!/usr/bin/env python3
+# test compat/proxy/forwarding tier=first seconds=300
 """The proxy in front of real brokers: addresses, credentials, tenants, quotas and reloading."""
 
 import pathlib
 import ssl
 import struct
-import subprocess
 import tempfile
 import time
 import unittest
 
 from harness.broker_process import Broker
+from harness.commands import kcat
 from harness.cursor import Cursor
 from harness.kafka_messages import create_topic, produce_request
 from harness.polling import SECONDS_MAX, eventually
@@ -25,11 +26,6 @@ NODE_ID = 2**30 + 7
 SESSION_MS = 2000
 PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required"
 PASSTHROUGH: Settings = {"muir.proxy.credentials": "passthrough", "muir.proxy.upstream.security.protocol": "SASL_PLAINTEXT"}
-
-
-def kcat(address: str, *arguments: str, text: str = "") -> str:
-    return subprocess.run(["kcat", "-b", address, "-q", *arguments], input=text, capture_output=True, text=True,
-                          timeout=SECONDS_MAX, check=True).stdout
 
 
 def tenant(name: str, **keys: str) -> Settings:

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/proxy/old-cluster tier=deep seconds=300 cpus=1
 """The proxy between old clients and Apache Kafka 2.1.  The responses of that broker are the expected ones."""
 
 import pathlib

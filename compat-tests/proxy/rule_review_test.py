@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/proxy/rule-review tier=deep seconds=300
 """Lines of a proxy's file that do not have the effect that they state.  No client connects, so there is no upstream cluster."""
 
 import tempfile

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/proxy/switch tier=deep seconds=300
 """The proxy's side of a switch.  The test plays the source and the link, so it decides the order of all events."""
 
 import contextlib

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/schemas/access tier=deep seconds=900
 """Logins, ACLs, and the registries of tenants."""
 
 import contextlib

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/schemas/api tier=deep seconds=900
 """The routes, parameters and error codes of Confluent's REST API."""
 
 import hashlib

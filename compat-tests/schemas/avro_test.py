@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/schemas/avro tier=deep seconds=900
 """Apache Avro's Java library judges the verdicts and the stored texts for generated pairs of schemas."""
 
 import collections

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/schemas/commands tier=deep seconds=900
 """`muir schema`, and records that the command line writes and reads as JSON."""
 
 import json

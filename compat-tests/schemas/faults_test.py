@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/schemas/faults tier=deep seconds=900
 """Registrations at three nodes under kills, pauses and cuts.  FAULTS=N sets their number."""
 
 import concurrent.futures
@@ -10,19 +11,19 @@ import os
 import pathlib
 import random
 import signal
-import subprocess
 import tempfile
 import threading
 import time
 import unittest
 
 from harness import private_machine
-from harness.broker_process import muir_program
 from harness.cluster.cluster import Cluster, Node
 from harness.cluster.machines import NetworkedMachine, make_bridge
+from harness.commands import must_muir
 from harness.fake_registry import framed
 from harness.polling import eventually
 from harness.registry import ENABLED, Registry, avro_record
+
 from schemas.registry_case import IDS, RegistryCase
 
 PATIENT = {"broker.session.timeout.ms": "120000", "replica.lag.time.max.ms": "120000"}
@@ -53,7 +54,7 @@ class Faults(RegistryCase):
         acknowledged: list[tuple[str, int, int, str]] = []
 
         def muir(*arguments: str) -> str:
-            return subprocess.check_output([muir_program(), *arguments, "-b", cluster.bootstrap], text=True, timeout=180)
+            return must_muir(*arguments, "-b", cluster.bootstrap)
 
         def make_progress() -> None:
             goal = len(acknowledged) + 30

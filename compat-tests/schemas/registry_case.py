@@ -2,17 +2,17 @@
 
 import contextlib
 import pathlib
-import subprocess
 import tempfile
 import time
 import unittest
 from typing import Any
 
-from harness.broker_process import muir_program
 from harness.cluster.link_side import Side
+from harness.commands import try_muir
 from harness.paths import COMPAT
 from harness.record_batch import record_batch
 from harness.registry import ENABLED, Registry
+from harness.schema_client import one_batch
 from harness.test_cache import python_environment
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -55,16 +55,13 @@ class RegistryCase(unittest.TestCase):
 
     def muir(self, *arguments: object, given: str = "", status: int = 0) -> str:
         """Returns the output, and after a failure the errors too."""
-        done = subprocess.run([muir_program(), *map(str, arguments), "-b", self.side.client_bootstrap], input=given, capture_output=True,
-                              text=True, timeout=180, check=False)
+        done = try_muir(*arguments, "-b", self.side.client_bootstrap, given=given)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done.stdout + (done.stderr if status else "")
 
     def produce(self, topic: str, values: list[bytes], **batch: Any) -> Any:
         """Returns the response for the partition."""
-        data = [{"index": 0, "records": record_batch(values, int(time.time() * 1000), **batch)}]
-        response = self.client.call("Produce", 12, transactional_id=None, acks=-1, timeout_ms=60_000,
-                                    topic_data=[{"name": topic, "partition_data": data}])
+        response = self.client.call("Produce", 12, **one_batch(topic, record_batch(values, int(time.time() * 1000), **batch)))
         assert response
         return response.responses[0].partition_responses[0]
 

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/schemas/topic tier=deep seconds=900
 """The topic _schemas: its format, other writers, its protection, and links."""
 
 import json

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/schemas/validation tier=deep seconds=900
 """Topics that reject records without a registered schema, or with a wrong payload."""
 
 import base64

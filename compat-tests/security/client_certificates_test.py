@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/client-certificates tier=deep seconds=180
 """Which clients' certificates are taken: renewed authorities, odd anchors, chains in every order, old algorithms.
 
 BROKER_KIND=kafka runs the same against Apache Kafka, whose results these are.

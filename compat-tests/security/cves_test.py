@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cves tier=deep seconds=400
 """What has been wrong in brokers before, and needs a broker with logins and ACLs to be tried: testing-security.md names a test
 for each.  A tenant, alice, logs in and may read and write one topic; the operator comes by the plain listener."""
 

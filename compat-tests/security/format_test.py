@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/format-command tier=deep seconds=180
 """`format`: options that contradict each other, initial SCRAM users, and who may read the files with credentials."""
 
 import pathlib

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/gssapi tier=deep seconds=180
 """GSSAPI against a real KDC: each message of a login, who the client is then, and what is refused with which words.
 
 BROKER_KIND=kafka runs the same against Apache Kafka, by the same keytab: the same tickets make the same principals.

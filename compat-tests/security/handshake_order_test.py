@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/handshake-order tier=deep seconds=300
 """The broker serves the TLS handshakes of a crowd from both ends of their queue."""
 
 import contextlib

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/key-stores tier=deep seconds=180 cpus=1
 """Key and trust stores in the forms that tools write, and under the types that Java reads them with.
 
 BROKER_KIND=kafka runs the same against Apache Kafka, whose results these are.

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/logins tier=first seconds=300 cpus=1: {} {build}/rdkafka_logins
 """Every way to log in: clients x protocols x mechanisms x right and wrong credentials x admin, produce, consume.
 
   matrix_test.py PROGRAM      PROGRAM is rdkafka_logins.cc: librdkafka with GSSAPI

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/named-tests tier=first seconds=60
 """Every test that docs/internals/testing-security.md names is where the page says, and every CVE of the manual has one."""
 
 import re

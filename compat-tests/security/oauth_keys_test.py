@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/oauth-keys tier=deep seconds=300
 """OAUTHBEARER: the servers and the forms in which issuers publish their keys, and what a listener must say of tokens."""
 
 import base64

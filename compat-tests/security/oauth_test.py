@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/oauth tier=deep seconds=240
 """OAUTHBEARER: tokens that are right and tokens that are not, keys that change, and Java's client with a token of its own."""
 
 import http.server

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/old-clients tier=deep seconds=180 cpus=1
 """What clients of every age offer in a TLS handshake, with a key store that has an RSA and an EC key.
 
 BROKER_KIND=kafka runs the same against Apache Kafka, whose results these are.

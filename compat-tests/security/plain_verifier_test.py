@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/plain-verifier tier=deep seconds=300
 """PLAIN with the verifiers of Cyrus SASL: saslauthd in front of slapd, and sasldb.  Apache Kafka has neither."""
 
 import concurrent.futures

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/proxy-protocol tier=deep seconds=240
 """Listeners that require a header of the PROXY protocol.  Apache Kafka has none."""
 
 import pathlib

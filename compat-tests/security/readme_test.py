@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/readme tier=deep seconds=300 cpus=1
 """The code blocks of the README and of docs/start and docs/secure run as they stand, except for addresses."""
 
 import json
@@ -11,11 +12,13 @@ import unittest
 
 from harness import private_machine
 from harness.broker_process import die_with_parent, muir_program
+from harness.commands import try_muir
 from harness.free_ports import free_ports
 from harness.paths import COMPAT, ROOT
 from harness.security.kdc import Kdc
 from harness.security.logins import rdkafka_logins
 from harness.test_cache import python_environment
+
 from security.manual_pages import Block, Reader, blocks_of
 
 SECONDS_MAX = 60
@@ -266,9 +269,8 @@ class Secure(Manual):
         file = self.folder / "client.properties"
         file.write_text("security.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-512\nssl.truststore.type=PEM\n"
                         f"ssl.truststore.location={self.trusted}\nsasl.jaas.config={jaas}\n")
-        return subprocess.run([muir_program(), "acl", "explain", "--bootstrap-server", f"localhost:{self.port}",
-                               "--command-config", str(file), "--principal", principal, "--operation", "Read",
-                               "--resource", "topic:orders", *more], capture_output=True, text=True, timeout=SECONDS_MAX, check=False)
+        return try_muir("acl", "explain", "--bootstrap-server", f"localhost:{self.port}", "--command-config", file, "--principal",
+                        principal, "--operation", "Read", "--resource", "topic:orders", *more)
 
 
 if __name__ == "__main__":

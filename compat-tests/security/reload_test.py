@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tls-reload tier=deep seconds=300
 """Certificates that are replaced while clients are at work: by another file, and by other content of the same file.
 
 BROKER_KIND=kafka runs the same against Apache Kafka.

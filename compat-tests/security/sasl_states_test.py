@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/sasl-states tier=deep seconds=180
 """What a SASL listener answers in each state of a login, and where it hangs up; as Apache Kafka does it."""
 
 import pathlib

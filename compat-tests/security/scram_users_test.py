@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/scram-users tier=deep seconds=240 cpus=1
 """SCRAM users made, shown, changed and removed by kafka-configs, and what that does to their logins."""
 
 import base64

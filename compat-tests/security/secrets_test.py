@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/secrets tier=deep seconds=240
 """Secrets of every kind, planted, used, changed and described: none is in any line of the log at its most talkative, nor
 in what DescribeConfigs answers (CVE-2026-33558)."""
 

@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
+# test compat/tenant-audit tier=deep seconds=240
 """The audit files of tenants, whose clients come by SNI, by their principal, and with a certificate."""
 
 import pathlib
 import ssl
-import subprocess
 import tempfile
 import unittest
 
-from harness.broker_process import Broker, muir_program
+from harness.broker_process import Broker
+from harness.commands import must_muir
 from harness.kafka_messages import create_topic
 from harness.polling import SECONDS_MAX, eventually
 from harness.proxy_process import Proxy
@@ -34,8 +35,7 @@ class TenantAudit(unittest.TestCase):
             "muir.tenants.audit.allowed": "true", "connection.failed.authentication.delay.ms": 0}))
 
     def tenant(self, *arguments: str) -> str:
-        return subprocess.run([muir_program(), "tenant", *arguments, "-b", self.broker.address], check=True, text=True,
-                              stdout=subprocess.PIPE, timeout=SECONDS_MAX).stdout
+        return must_muir("tenant", *arguments, "-b", self.broker.address)
 
     def create(self, name: str, *options: str) -> pathlib.Path:
         """Returns the audit file of a new tenant with the users admin and guest."""

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenant-connections tier=deep seconds=240
 """Clients that vanish without closing their connections use up neither their tenant's max.connections nor all descriptors."""
 
 import ctypes
@@ -13,7 +14,8 @@ import tempfile
 import termios
 import unittest
 
-from harness.broker_process import Broker, muir_program
+from harness.broker_process import Broker
+from harness.commands import must_muir
 from harness.kafka_messages import FETCH_VERSION, create_topic, fetch
 from harness.polling import SECONDS_MAX, eventually
 from harness.raw_connection import RawConnection, api_versions_request
@@ -53,9 +55,8 @@ class TenantConnections(unittest.TestCase):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tenant-connections-")))
         self.broker = self.enterContext(Broker(folder, "muir", listeners={"LOGIN": "SASL_PLAINTEXT"}, settings={
             "sasl.enabled.mechanisms": SCRAM, "muir.tenants.listeners": "LOGIN", "muir.request.progress.timeout.ms": 0}))
-        subprocess.run([muir_program(), "tenant", "create", "acme", "-b", self.broker.address, "--user", "admin:secret",
-                        "--set", "listeners=LOGIN", "--set", "super.users=User:admin", "--set", "max.connections=4"],
-                       check=True, stdout=subprocess.DEVNULL, timeout=SECONDS_MAX)
+        must_muir("tenant", "create", "acme", "-b", self.broker.address, "--user", "admin:secret", "--set", "listeners=LOGIN", "--set",
+                  "super.users=User:admin", "--set", "max.connections=4")
 
     def try_to_connect(self) -> RawConnection | None:
         connection = self.enterContext(RawConnection(self.broker.addresses["LOGIN"], SECONDS_MAX))

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tls tier=first seconds=600 cpus=1
 """Real clients over TLS: Java and librdkafka, both protocols, every form of store, with and without certificates.
 
 BROKER_KIND=kafka runs the same against Apache Kafka.

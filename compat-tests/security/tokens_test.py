@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/delegation-tokens tier=deep seconds=300 cpus=1
 """Delegation tokens: made, seen, renewed, ended, and what logging in with one gives; answer for answer as Apache Kafka."""
 
 import base64

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/ecosystem tier=rare seconds=900 cpus=1: {} --quick
 """client_rounds.py [--quick] [NAME...]: one round of every client, or of the named ones, against one fresh broker.  See README.md.
 
 --quick takes those that need nothing built; BROKER_KIND=kafka runs them against Apache Kafka.

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/groups/churn tier=deep seconds=600 cpus=1: {} short
 """churn_test.py ROW [GROUP...]: members of every type of group join, leave, crash and pause.
 
 The rows are short, one-node and three-nodes.  GROUP leaves out the other groups of the row.  SEED repeats the random choices.

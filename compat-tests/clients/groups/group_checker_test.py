@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/groups/checker tier=deep seconds=60
 """The checker finds each fault in a history that has it, and none in what the protocols allow."""
 
 import pathlib

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/groups/tools tier=deep seconds=400 cpus=1
 """tools_test.py [PATTERN]: Kafka's tools on consumer groups, share groups and their feature levels (java/GroupTypeTools.java)."""
 
 import subprocess

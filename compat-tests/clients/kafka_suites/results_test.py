@@ -1,3 +1,4 @@
+# test suites/kafka-results tier=first seconds=60
 """Tests the rules by which results fail a run, and the form of the lists."""
 
 import unittest

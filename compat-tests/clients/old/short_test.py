@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/old-client-releases tier=first seconds=600 cpus=1
 """Two clients that Apache Kafka 4 rejects.  BROKER_KIND=kafka-3.9 runs them against a release that accepts them."""
 
 import pathlib

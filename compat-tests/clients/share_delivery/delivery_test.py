@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/share-delivery tier=first seconds=400
 """delivery_test.py: what the leader of a share partition does with connections, other brokers, tenants and quotas."""
 
 import pathlib

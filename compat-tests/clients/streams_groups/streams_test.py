@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/streams-groups tier=first seconds=400 cpus=1: {} "^streams: (a standby|kafka-streams-groups)"
 """streams_test.py [PATTERN]: Kafka Streams with both group protocols, and kafka-streams-groups, against a new broker.
 
 PATTERN selects checks of StreamsGroups.java by their names.  With BROKER_KIND=kafka they run against Apache Kafka.

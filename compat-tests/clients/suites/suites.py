@@ -1,4 +1,7 @@
 #!/usr/bin/env python3
+# test compat/suites/kafka-python tier=rare seconds=600 cpus=1: {} kafka-python
+# test compat/suites/java-smoke tier=rare seconds=600 cpus=1: {}
+#   java-smoke=producer-acks-all,consumer-classic,consumer-perf,producer-perf-zstd
 """suites.py [--quick] [--write-baseline] [NAME[=TEST,TEST...]]...: tests that nobody here wrote, each suite against a fresh broker.
 
 Without a name all suites run; --quick takes those that are part of `./dev test rare`.  A test that fails without being

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test suites/verdicts tier=first seconds=60
 """The lists are checked both ways: what fails unlisted, and what passes although it is listed."""
 
 import unittest

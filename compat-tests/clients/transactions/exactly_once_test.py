@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/transactions/copier tier=deep seconds=400 cpus=1: {} copier
 """exactly_once_test.py [NAME...]: applications that promise exactly-once are killed at random, and started again.
 
 The names are copier, streams, connect and flink; without a name all run.  Input arrives all the time.  An application is

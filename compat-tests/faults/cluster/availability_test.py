@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cluster/availability tier=deep seconds=600
 """The judge of availability complains of each violation, and of nothing else."""
 
 import unittest

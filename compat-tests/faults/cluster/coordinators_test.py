@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cluster/coordinators tier=deep seconds=600
 """Coordinators while a replica hangs, their leader epoch changes, or their broker crashes."""
 
 import concurrent.futures

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cluster/disk_faults tier=deep seconds=600 cpus=1: {} {build}/compat_load
 """disk_faults_test.py LOAD: one of three replicas has a disk that is full, fails, or has damaged records.
 
 The faulty node is always Muir.  With OTHERS=kafka the controller and the other brokers are Apache Kafka.

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cluster/durability tier=deep seconds=600
 """What one node keeps after a crash or without descriptors, as docs/operate/durability.md says."""
 
 import os

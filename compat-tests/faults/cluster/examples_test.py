@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cluster/examples tier=deep seconds=600
 """Clusters start from the examples of docs/operate/clusters.md, and with usual listeners.  Runs in a network of its own."""
 
 import contextlib
@@ -10,9 +11,11 @@ import subprocess
 import tempfile
 import unittest
 
+from harness.broker_process import muir_program
 from harness.cluster.cluster import Cluster
 from harness.cluster.cluster_state import partitions_of
-from harness.cluster.kept_records import KeptRecords, muir, muir_program
+from harness.cluster.kept_records import KeptRecords
+from harness.commands import must_muir
 from harness.paths import ROOT
 from harness.polling import eventually
 from harness.private_machine import be, enter
@@ -35,8 +38,8 @@ class Examples(unittest.TestCase):
                               env={**os.environ, "PATH": f"{folder}:{ROOT / 'docker'}:{os.environ['PATH']}"}) as shell:
             try:
                 eventually("all nodes serve", lambda: all(map(is_serving, ADDRESSES)))
-                muir("produce", "-t", "greetings", given="hello\n")
-                self.assertEqual(muir("consume", "-b", ADDRESSES[2], "-t", "greetings", "-e"), "hello\n")
+                must_muir("produce", "-t", "greetings", given="hello\n")
+                self.assertEqual(must_muir("consume", "-b", ADDRESSES[2], "-t", "greetings", "-e"), "hello\n")
                 eventually("three replicas", lambda: len(partitions_of(ADDRESSES[0], "greetings")[0].in_sync) == 3)
             finally:
                 os.killpg(shell.pid, signal.SIGKILL)

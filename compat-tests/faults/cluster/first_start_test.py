@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cluster/first_start tier=deep seconds=600
 """--format-if-needed: nodes with empty disks and the variables of the compose files for other images form one cluster."""
 
 import json
@@ -10,6 +11,7 @@ import unittest
 from faults.cluster.long_form import long_form
 from harness.broker_process import die_with_parent, muir_program
 from harness.cluster.cluster import new_directory_id
+from harness.commands import try_muir
 from harness.free_ports import free_ports
 from harness.polling import eventually
 
@@ -57,8 +59,7 @@ class FirstStart(unittest.TestCase):
         wanted = [cluster_id, [one.node_id for one in brokers], [one.node_id for one in nodes if "controller" in one.roles]]
 
         def is_whole(node: Container) -> bool:
-            done = subprocess.run([muir_program(), "cluster", "describe", "-b", node.address, "-o", "json"],
-                                  capture_output=True, text=True, check=False)
+            done = try_muir("cluster", "describe", "-b", node.address, "-o", "json")
             seen = json.loads(done.stdout) if done.returncode == 0 else {}
             return bool(seen.get("quorum")) and wanted == [
                 seen["cluster_id"], [one["id"] for one in seen["brokers"]], [one["id"] for one in seen["quorum"]["voters"]]]

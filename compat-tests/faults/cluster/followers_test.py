@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cluster/followers tier=first seconds=600
 """Replicas that have lost records, and followers on a network that is slow or loses connections."""
 
 import contextlib
@@ -11,10 +12,10 @@ import unittest
 from collections.abc import Iterator
 
 from faults.cluster.long_form import long_form
-from harness.cluster.unsteady_link import Link, unsteady_link
 from harness.cluster.cluster import Cluster, Node
 from harness.cluster.cluster_state import PartitionState, partitions_of
 from harness.cluster.replicas import log_of
+from harness.cluster.unsteady_link import Link, unsteady_link
 from harness.free_ports import free_ports
 from harness.freezing import freeze
 from harness.kafka_messages import fetch, produce
@@ -22,7 +23,7 @@ from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 from harness.record_reader import read_partition
-from harness.schema_client import Client
+from harness.schema_client import Client, one_batch
 from harness.schema_messages import APIS, Codec
 
 OFFSET_OUT_OF_RANGE, CORRUPT_MESSAGE, UNCLEAN_ELECTION = 1, 2, 1
@@ -187,8 +188,7 @@ class Responses(ClusterTest):
         admin, consumer, producer = self.client(new), self.client(old), self.client(old)
         topic_id = admin.must("Metadata", topics=[{"name": "t"}]).topics[0].topic_id
         with frozen_process(frozen):
-            producer.connection.send(producer.frame("Produce", 12, acks=-1, timeout_ms=60000, topic_data=[
-                {"name": "t", "partition_data": [{"index": 0, "records": record_batch([b"x"], 0)}]}]))
+            producer.connection.send(producer.frame("Produce", 12, **one_batch("t", record_batch([b"x"], 0))))
             consumer.connection.send(consumer.frame("Fetch", 16, max_wait_ms=60000, min_bytes=1, topics=[
                 {"topic_id": topic_id, "partitions": [
                     {"partition": 0, "current_leader_epoch": 0, "partition_max_bytes": 1000}]}]))

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cluster/growth tier=deep seconds=600 cpus=1
 """A single node becomes the first of three, and keeps its records and group offsets."""
 
 import pathlib
@@ -10,7 +11,7 @@ import unittest
 from harness.cluster.cluster import Cluster
 from harness.cluster.cluster_load import SESSION
 from harness.cluster.kafka_tools import KafkaTools
-from harness.cluster.kept_records import muir
+from harness.commands import must_muir
 from harness.disk.dumps import compare
 from harness.disk.remote import Remote
 from harness.kafka_messages import create_topic
@@ -25,7 +26,7 @@ VALUES = [str(i) for i in range(3000)]
 
 class Growth(unittest.TestCase):
     def muir(self, *arguments: str, given: str = "") -> list[str]:
-        return muir(*arguments, "-b", self.cluster.bootstrap, "-t", "kept", given=given).splitlines()
+        return must_muir(*arguments, "-b", self.cluster.bootstrap, "-t", "kept", given=given).splitlines()
 
     def test_a_single_node_becomes_a_cluster(self) -> None:
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="growth-")))

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cluster/hanging_disk tier=deep seconds=600
 """The disk of one node hangs, or refuses a new log.  The node gives up its partitions, and returns by itself."""
 
 import contextlib

@@ -1,19 +1,20 @@
 #!/usr/bin/env python3
+# test compat/cluster/health tier=first seconds=600
 """What an operator is told: by `muir cluster health`, `muir doctor`, the console, /readyz and the log."""
 
 import http.client
 import json
 import pathlib
-import subprocess
 import tempfile
 import time
 import unittest
 from typing import Any
 
 from faults.cluster.long_form import long_form
-from harness.broker_process import Broker, muir_program
+from harness.broker_process import Broker
 from harness.cluster.cluster import Cluster, Node
 from harness.cluster.cluster_state import active_controller, partitions_of
+from harness.commands import try_muir
 from harness.free_ports import free_ports
 from harness.kafka_messages import alter_broker_config, create_topic, produce
 from harness.polling import eventually
@@ -25,7 +26,7 @@ THROTTLE = "follower.replication.throttled.rate"
 
 
 def muir(node: Node, *words: str) -> tuple[int, Any]:
-    done = subprocess.run([muir_program(), *words, "-b", node.address, "-o", "json"], capture_output=True, text=True, check=False)
+    done = try_muir(*words, "-b", node.address, "-o", "json")
     return done.returncode, json.loads(done.stdout) if done.stdout else {}
 
 

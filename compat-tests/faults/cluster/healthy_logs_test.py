@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cluster/healthy_logs tier=deep seconds=600
 """No defence acts or warns while all files are intact: docs/operate/defences.md."""
 
 import contextlib

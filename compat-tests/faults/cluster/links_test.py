@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cluster/links tier=deep seconds=600
 """Connections between nodes that are forgotten or cannot be made, and controllers that are silent."""
 
 import contextlib

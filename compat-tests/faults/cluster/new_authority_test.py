@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cluster/new_authority tier=deep seconds=600
 """The certificates between processes move to a new authority while they run, by files or by dynamic settings.
 
 Afterwards the old authority is not trusted, so every new connection proves that its client has the new stores.
@@ -11,9 +12,9 @@ import unittest
 from collections.abc import Sequence
 
 from faults.cluster.long_form import long_form
-from harness.broker_process import muir_program
 from harness.cluster.cluster import Cluster, Node
-from harness.cluster.kept_records import KeptRecords, muir
+from harness.cluster.kept_records import KeptRecords
+from harness.commands import must_muir, try_muir
 from harness.console_node import ConsoleNode
 from harness.free_ports import free_ports
 from harness.polling import eventually
@@ -81,8 +82,7 @@ class NewAuthority(unittest.TestCase):
     def alter(self, node: Node, listeners: Sequence[str], *stores: tuple[str, str]) -> "subprocess.CompletedProcess[str]":
         changes = [f"listener.name.{listener}.ssl.{kind}.location={self.stores[kind, name]}"
                    for listener in listeners for kind, name in stores]
-        return subprocess.run([muir_program(), "config", "set", "-b", node.address, "--broker", str(node.node_id), *changes],
-                              capture_output=True, text=True, timeout=90, check=False)
+        return try_muir("config", "set", "-b", node.address, "--broker", node.node_id, *changes)
 
     def alter_all(self, cluster: Cluster) -> None:
         for number, step in enumerate(STEPS, 1):
@@ -128,15 +128,15 @@ class NewAuthority(unittest.TestCase):
         node.create_topic("orders")
         upstream = {f"muir.proxy.upstream.{key}": value for key, value in client.items()}
         with Proxy(self.folder / "proxy", None, {**upstream, "muir.ssl.files.check.interval.ms": 50}) as proxy:
-            muir("produce", "-b", proxy.address, "-t", "orders", given="before\n")
+            must_muir("produce", "-b", proxy.address, "-t", "orders", given="before\n")
             self.assertEqual(node.get("topics/orders")["name"], "orders")
             self.replace_files([(node.broker.log, RELOADED), (proxy.log, UPSTREAM_RELOADED)])
-            self.assertEqual(muir("consume", "-b", proxy.address, "-t", "orders", "-e"), "before\n")
+            self.assertEqual(must_muir("consume", "-b", proxy.address, "-t", "orders", "-e"), "before\n")
             self.assertEqual(node.get("topics/orders")["name"], "orders")
 
             (self.folder / "keystore").write_text("half a file")
             eventually("the proxy reports the file", lambda: "outgoing connections was not replaced" in proxy.log.read_text())
-            self.assertEqual(muir("consume", "-b", proxy.address, "-t", "orders", "-e"), "before\n")
+            self.assertEqual(must_muir("consume", "-b", proxy.address, "-t", "orders", "-e"), "before\n")
             self.assertEqual(node.get("topics/orders")["name"], "orders")
 
 

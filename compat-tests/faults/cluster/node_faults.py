@@ -3,13 +3,12 @@
 import os
 import shutil
 import signal
-import subprocess
 
 from faults.cluster.scene import RECORDS, Scene, machine_of
-from harness.broker_process import muir_program
 from harness.cluster.cluster import Node
 from harness.cluster.cluster_load import TOPIC
 from harness.cluster.cluster_state import active_controller, delete_topic, partitions_of
+from harness.commands import try_muir
 from harness.kafka_messages import create_topic
 from harness.polling import eventually
 from harness.raw_connection import RawConnection
@@ -101,8 +100,7 @@ def cut_power(scene: Scene) -> None:
 def recreate_topic(scene: Scene) -> None:
     """A topic is deleted and created again: nothing of the old one is there."""
     def muir(*arguments: str, given: str = "") -> str:
-        done = subprocess.run([muir_program(), *arguments, "-q", "-b", scene.cluster.bootstrap, "-t", "recreated"], input=given,
-                              capture_output=True, text=True, timeout=90, check=False)
+        done = try_muir(*arguments, "-q", "-b", scene.cluster.bootstrap, "-t", "recreated", given=given)
         return done.stdout + done.stderr
 
     for text in "old\n" * 3, "new\n":

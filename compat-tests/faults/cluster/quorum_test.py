@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cluster/quorum tier=deep seconds=600
 """The metadata quorum checks changes of its voters, works over slow links, and replaces a leader whose disk hangs."""
 
 import base64

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cluster/recovery tier=deep seconds=600 cpus=1
 """What docs/operate/recovery.md tells operators to do after a loss works, and loses no record.
 
 The commands are taken from the page.  A run of all tests fails if the page has a block that none of them has run.
@@ -19,8 +20,9 @@ from harness.cluster.cluster import Cluster, Node, start_all
 from harness.cluster.cluster_load import SESSION
 from harness.cluster.cluster_state import active_controller, partitions_of
 from harness.cluster.kafka_tools import KafkaTools
-from harness.cluster.kept_records import KeptRecords, muir
+from harness.cluster.kept_records import KeptRecords
 from harness.cluster.replicas import differences
+from harness.commands import must_muir
 from harness.kafka_messages import create_topic
 from harness.live_files import file_contents
 from harness.polling import eventually
@@ -255,7 +257,7 @@ class BrokerThatWasAhead(RecoveryCase):
         self.follow(MOST_LOST, 3, left)
         broker.start()
         self.assertIn("Discarding the metadata log", broker.log.read_text())
-        self.assertNotIn("later", muir("topic", "list", "-b", broker.address))
+        self.assertNotIn("later", must_muir("topic", "list", "-b", broker.address))
         self.create("later")
         self.cluster.wait_until_whole("later", PARTITIONS, self.replicas)
         self.records.write()

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cluster/released_cluster tier=deep seconds=600
 """The directories of three nodes that a released version wrote open whole, with the settings of that version.
 
 They have an encrypted tenant, transactions that are committed, aborted and open, a group of each type, and snapshots of

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cluster/remains tier=deep seconds=600
 """The remains of an unclean election stay encrypted, are removed with their tenant, and do not disturb Apache Kafka."""
 
 import pathlib

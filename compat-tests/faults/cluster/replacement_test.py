@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cluster/replacement tier=deep seconds=600
 """A process that has lost its registration stops, and a replica on a new disk leads only if the operator says so."""
 
 import concurrent.futures

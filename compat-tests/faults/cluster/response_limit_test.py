@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cluster/response_limit tier=deep seconds=600
 """No small request makes a broker or a proxy use much memory for its response, whatever the API."""
 
 import gzip

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cluster/returning_nodes tier=deep seconds=600
 """A node that returns late, with an old disk or as a copy destroys nothing."""
 
 import re

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cluster/roles tier=rare seconds=600 cpus=2: {} {build}/compat_load
 """roles_test.py LOAD: brokers and controllers in processes of their own and together, of Muir and of Apache Kafka."""
 
 import collections

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cluster/security tier=deep seconds=300
 """Nodes that reach each other only by TLS, and log in by each mechanism, replicate and outlive a leader."""
 
 import os

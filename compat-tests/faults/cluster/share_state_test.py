@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cluster/share_state tier=deep seconds=600
 """The state of a share group on three nodes: it is created, altered, pruned, moved to other coordinators and deleted.
 
 KINDS="kafka muir muir" chooses the nodes.  The first one is killed.

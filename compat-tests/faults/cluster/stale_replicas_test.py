@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cluster/stale_replicas tier=deep seconds=600
 """A replica that is absent, behind, unreachable or wrongly configured costs neither records nor availability."""
 
 import contextlib

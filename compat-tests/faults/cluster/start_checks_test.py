@@ -1,19 +1,18 @@
 #!/usr/bin/env python3
+# test compat/cluster/start_checks tier=deep seconds=600
 """What a node needs for logins depends on its cluster: plug-ins of Cyrus SASL, and rules for OAuth tokens.
 
 Also the responses of a controller's listener that depend on the level of the cluster.
 """
 
 import pathlib
-import subprocess
 import tempfile
 import unittest
 from collections.abc import Sequence
 
 from faults.cluster.node_logins import PLAIN, sasl_settings
-from harness.broker_process import muir_program
 from harness.cluster.cluster import Cluster, Node
-from harness.cluster.kept_records import muir
+from harness.commands import must_muir, try_muir
 from harness.free_ports import free_ports
 from harness.polling import eventually
 from harness.proxy_process import Proxy, ProxyRefusal
@@ -52,8 +51,7 @@ class StartCase(unittest.TestCase):
         eventually("the node has started", lambda: node.log.read_text().count("Kafka Server started") > before)
 
     def upgrade_refusal(self, node: Node) -> str:
-        done = subprocess.run([muir_program(), "upgrade", "--pid", str(node.process.pid)], capture_output=True, text=True, timeout=90,
-                              check=False)
+        done = try_muir("upgrade", "--pid", node.process.pid)
         self.assertEqual(done.returncode, 1, done.stdout)
         self.assertTrue(node.answers())
         return done.stderr
@@ -180,7 +178,7 @@ class DescribeClusterOnAController(StartCase):
         node.kill()
         static_quorum = node.file.read_text().replace("bootstrap.servers=", "voters=1@")  # Older levels have no other.
         node.file.write_text(static_quorum.replace(str(node.directory), f"{node.directory}/old"))
-        muir("format", "-t", "4L6g3nShT-eMCtK--X86sw", "-c", str(node.file), "--release-version", "3.6")
+        must_muir("format", "-t", "4L6g3nShT-eMCtK--X86sw", "-c", str(node.file), "--release-version", "3.6")
         self.start(node)
         self.assertEqual(self.errors(node), ["UNSUPPORTED_VERSION"] * 3)
 

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cluster/tools tier=deep seconds=600 cpus=2: {} {build}/compat_load
 """tools_test.py LOAD: Apache Kafka's tools change a cluster of three nodes under load.
 
 They add a fourth node, move everything to it from the first, and remove that.  LOAD is the load generator.

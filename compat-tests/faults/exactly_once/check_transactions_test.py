@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/exactly-once/checker tier=deep seconds=60
 """The checker itself: right histories pass, and each wrong one is flagged by exactly the checks that it breaks."""
 
 import unittest

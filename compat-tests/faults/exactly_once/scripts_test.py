@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/exactly-once/scripts tier=deep seconds=600
 """scripts_test.py [SCRIPT ...]: short transactional workloads, each on a new cluster.  The checker must find nothing.
 
 scripts_test.py --mutant NAME PROGRAM: runs the script for a deliberate bug of faults/simulation/mutants on a broker that has

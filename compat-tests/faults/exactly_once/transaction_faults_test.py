@@ -1,4 +1,7 @@
 #!/usr/bin/env python3
+# test compat/exactly-once/one-node tier=rare seconds=600 cpus=all: {} --nodes 1 --rounds 3 --seed 1
+# test compat/exactly-once/three-nodes tier=deep seconds=600 cpus=2: {} --nodes 3 --rounds 2 --seed 2
+# test compat/exactly-once/version-1 tier=rare seconds=600 cpus=all: {} --nodes 3 --rounds 1 --seed 3 --transaction-version 1
 """Transactional clients on a cluster that suffers one fault after the other.  Then the checker looks at their history.
 
 Each node has a network interface of its own.  BROKER_KIND names the kind of all nodes, or KINDS that of each, as in

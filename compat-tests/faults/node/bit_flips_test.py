@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/bit-flips tier=deep seconds=300
 """bit_flips_test.py [ROUNDS]: one bit of one file in the log directory flips, in every kind of file once or ROUNDS times.
 
 Between a stop and a start, and, in segments, while the broker runs and has the bytes no longer in memory.  Whatever it is,

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/check-history tier=first seconds=60
 """The checker itself: a right history passes, and each kind of wrong one is called by its name."""
 
 import unittest

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/failed-log-dir tier=deep seconds=600 cpus=1: {} {build}/compat_load
 """One of two log directories fails while the broker runs, and is well again after a restart.
 
 The second directory is a file system of its own in an image; an ioctl shuts it down, after which every write to it

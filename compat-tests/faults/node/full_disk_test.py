@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/full-disk tier=deep seconds=600 cpus=1: {} {build}/compat_load
 """full_disk_test.py LOAD [TIMES]: the disk is full under load, 3 times or TIMES times, and has space again.
 
 While it is full, producers are refused and readers go on; when it has space again, so do producers, without anybody's

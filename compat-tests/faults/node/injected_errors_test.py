@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/injected-errors tier=deep seconds=600 cpus=1: {} {build}/compat_load
 """injected_errors_test.py LOAD [ROUNDS]: system calls of the broker fail while it is under load, each kind once or ROUNDS
 times.
 

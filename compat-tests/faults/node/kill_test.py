@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/kill-9 tier=deep seconds=600 cpus=1: {} {build}/compat_load
 """kill_test.py LOAD [KILLS]: kill -9 under load, 20 times or KILLS times.
 
 LOAD is the load generator; it keeps writing and reading while the broker is killed and started again on the same

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/move-log-dirs tier=deep seconds=600 cpus=1: {} {build}/compat_load
 """move_test.py LOAD: replicas move between three log directories under load, MOVES rounds (6 where the environment does
 not say); in every third the broker is killed amid the moves and started again.
 

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/no-inodes tier=deep seconds=600 cpus=1: {} {build}/compat_load
 """no_inodes_test.py LOAD [TIMES]: under load, the file system has no room for another file, 3 times or TIMES times.
 
 Appends that need a new segment are refused.  The same process goes on when there is room, and has every acknowledged record.

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/pipelined-appends tier=deep seconds=120
 """Produce requests that arrive together: one write serves them, their order stays, and a full disk fails exactly those
 whose records are missing."""
 

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/power-cut tier=deep seconds=600 cpus=1: {} {build}/compat_load
 """power_cut_test.py LOAD [CUTS]: the power fails under load, 3 times or CUTS times, with every append synced; then once
 for every five cuts without that.
 

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/slow-creation tier=deep seconds=300
 """A client can use a new partition at once, also if the disk is slow.  A disk that hangs does not stop the response."""
 
 import pathlib

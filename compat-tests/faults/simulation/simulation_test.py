@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/simulation/rules tier=deep seconds=900 cpus=1: {} {build}/cluster_simulation {build}/muir
 """simulation_test.py PROGRAM MUIR: a seed replays exactly, found faults stay fixed, and the product cannot escape."""
 
 import pathlib

@@ -9,14 +9,14 @@ import time
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from harness.broker_process import muir_program
 from harness.cluster.cluster import Cluster, Node
 from harness.cluster.zookeeper import RELEASES, ZooKeeperCluster
+from harness.commands import try_muir
 from harness.free_ports import free_ports
 from harness.kafka_messages import EARLIEST, LATEST
 from harness.polling import eventually, last_result
 from harness.record_batch import NO_PRODUCER, record_batch
-from harness.schema_client import TRANSIENT_ERRORS, Client, errors_in, shortened, try_call
+from harness.schema_client import TRANSIENT_ERRORS, Client, errors_in, one_batch, shortened, try_call
 from harness.schema_messages import Fields
 
 SECONDS_MAX = 180
@@ -96,8 +96,7 @@ class Side:
         return ",".join(self.addresses.values())
 
     def try_muir(self, *arguments: str, given: str = "") -> "subprocess.CompletedProcess[str]":
-        return subprocess.run([muir_program(), *arguments, "-b", self.bootstrap], input=given, capture_output=True, text=True,
-                              timeout=SECONDS_MAX, check=False)
+        return try_muir(*arguments, "-b", self.bootstrap, given=given)
 
     def muir(self, *arguments: str, given: str = "") -> str:
         """Runs a command as the operator, and returns its output.  It has to succeed."""
@@ -163,9 +162,8 @@ class Side:
 
     def produce(self, topic: str, values: Sequence[bytes], partition: int = 0, producer: tuple[int, int, int] = NO_PRODUCER) -> int:
         """Writes one batch, and returns its offset.  `producer` is the id, the epoch and the first sequence number."""
-        data = [{"index": partition, "records": record_batch(values, int(time.time() * 1000), producer)}]
-        response = self.call_leader(topic, partition, "Produce", 7, transactional_id=None, acks=-1, timeout_ms=60_000,
-                                    topic_data=[{"name": topic, "partition_data": data}])
+        batch = record_batch(values, int(time.time() * 1000), producer)
+        response = self.call_leader(topic, partition, "Produce", 7, **one_batch(topic, batch, partition))
         return int(response.responses[0].partition_responses[0].base_offset)
 
     def end(self, topic: str, partition: int = 0, timestamp: int = LATEST, isolation_level: int = 0) -> int:

@@ -6,7 +6,8 @@ import secrets
 import subprocess
 from collections.abc import Sequence
 
-from harness.broker_process import muir_program
+from harness import commands
+from harness.commands import try_muir
 from harness.free_ports import free_ports
 from harness.raw_connection import RawConnection
 from harness.schema_client import call_once
@@ -24,10 +25,7 @@ def marked(numbers: range, keys: int = 1_000_000) -> list[str]:
 
 
 def kcat(address: str, *options: str, text: str = "") -> str:
-    done = subprocess.run(["kcat", "-q", "-b", address, *LARGE_RECORDS, *options], input=text, capture_output=True,
-                          text=True, timeout=SECONDS_MAX, check=False)
-    assert done.returncode == 0, f"kcat {' '.join(options)}: {done.stderr}"
-    return done.stdout
+    return commands.kcat(address, *LARGE_RECORDS, *options, text=text)
 
 
 def write(address: str, topic: str, lines: Sequence[str], *options: str) -> None:
@@ -73,7 +71,7 @@ def tenant_listener(operator_address: str, others: str = "", protocol: str = "PL
 
 
 def create_tenant(address: str, name: str, *settings: str) -> subprocess.CompletedProcess[str]:
-    return muir("tenant", "create", name, "-b", address, *(word for setting in settings for word in ("--set", setting)))
+    return try_muir("tenant", "create", name, "-b", address, *(word for setting in settings for word in ("--set", setting)))
 
 
 def create_topic_on(address: str, topic: str, replicas: Sequence[int]) -> int:
@@ -83,6 +81,3 @@ def create_topic_on(address: str, topic: str, replicas: Sequence[int]) -> int:
     with RawConnection(address, SECONDS_MAX) as connection:
         return call_once(connection, "CreateTopics", 2, topics=topics, timeout_ms=30000).topics[0].error_number
 
-
-def muir(*arguments: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([muir_program(), *arguments], capture_output=True, text=True, timeout=SECONDS_MAX, check=False)

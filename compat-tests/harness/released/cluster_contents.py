@@ -10,6 +10,7 @@ from harness.record_batch import NO_PRODUCER, record_batch
 from harness.record_reader import batches_of
 from harness.released.released_cluster import TENANT, ReleasedCluster
 from harness.released.routing_client import TRANSACTION, RoutingClient
+from harness.schema_client import one_batch
 from harness.schema_messages import Fields, assignment, subscription
 from harness.tenants.belongings import (ANY_ACL, GROUP, INSTANCE, LONG_MS, MEMBER, NEWER_GROUPS, TOPIC, TRANSACTIONAL, acl, first_heartbeat,
                                         join, quota, scram_user)
@@ -38,8 +39,8 @@ def produce(client: RoutingClient, topic: str, partition: int, values: list[byte
             transactional_id: str | None = None) -> int:
     """Returns the offset of the first record."""
     records = record_batch(values, now_ms(), producer, TRANSACTIONAL if transactional_id else 0)
-    response = client.must(client.leader(topic, partition), "Produce", 12, transactional_id=transactional_id, acks=-1,
-                           timeout_ms=60_000, topic_data=[{"name": topic, "partition_data": [{"index": partition, "records": records}]}])
+    response = client.must(client.leader(topic, partition), "Produce", 12, **one_batch(topic, records, partition,
+                                                                                       transactional_id=transactional_id))
     return int(response.responses[0].partition_responses[0].base_offset)
 
 

@@ -3,7 +3,8 @@
 import subprocess
 from typing import Any
 
-from harness.broker_process import Broker, muir_program
+from harness.broker_process import Broker
+from harness.commands import try_muir
 from harness.free_ports import free_ports
 from harness.schema_client import Client
 from harness.security.certificates import Authority
@@ -56,8 +57,7 @@ class Host:
         return Client(self.addresses[listener] if listener else self.broker.address)
 
     def try_tenant(self, *arguments: str, given: str = "") -> "subprocess.CompletedProcess[str]":
-        return subprocess.run([muir_program(), "tenant", *arguments, "-b", self.broker.address], input=given,
-                              capture_output=True, text=True, timeout=SECONDS_MAX, check=False)
+        return try_muir("tenant", *arguments, "-b", self.broker.address, given=given)
 
     def tenant(self, *arguments: str, given: str = "") -> str:
         """Runs `muir tenant`, which has to succeed, and returns its output."""
@@ -78,8 +78,7 @@ class Host:
                         "org.apache.kafka.common.security.scram.ScramLoginModule required "
                         f'username="{user}" password="{password}";\n')
         address = self.addresses[listener] if listener else self.broker.address
-        return subprocess.run([muir_program(), "produce", "-q", "-b", address, "-t", "orders", "--command-config", str(file)],
-                              input="record\n", capture_output=True, text=True, timeout=SECONDS_MAX, check=False).stderr
+        return try_muir("produce", "-q", "-b", address, "-t", "orders", "--command-config", file, given="record\n").stderr
 
 
 def stored_names(client: Client, prefix: str) -> dict[str, list[str]]:

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/container-commands tier=deep seconds=300
 """The commands that compose files and Helm charts run work with the scripts of the image.  Needs root.
 
 image_test.py repeats these tests in the real image, and those of `KafkaScripts` with Apache Kafka's own tools.

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/container-mounts tier=deep seconds=300
 """The image uses the data and the settings that are mounted for a replaced image, or stops and names them.  Needs root."""
 
 import os

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/container-variables tier=deep seconds=120
 """`muir broker --env-config=auto` with the variables of each image: start, produce, consume, stop, and start again."""
 
 import os

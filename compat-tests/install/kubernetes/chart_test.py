@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/helm-chart tier=deep seconds=300
 """What helm makes of docker/chart without a cluster.  chart_cases.py installs the chart."""
 
 import pathlib

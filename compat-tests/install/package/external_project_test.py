@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/external-project tier=deep seconds=300
 """Another project builds and installs the last commit of this tree by ExternalProject_Add with a git URL.
 
 In CI it builds one library and installs the settings; `./dev package --test` sets MUIR_WHOLE and has the program.
@@ -15,7 +16,7 @@ from harness.test_cache import step
 
 HERE = pathlib.Path(__file__).resolve().parent
 IS_WHOLE = "MUIR_WHOLE" in os.environ
-PART = ["-DMUIR_TARGET=wire_base", "-DMUIR_INSTALL_OPTIONS=--component;service"]
+PART = ["-DMUIR_TARGET=wire", "-DMUIR_INSTALL_OPTIONS=--component;service"]
 
 
 @unittest.skipUnless((ROOT / ".git").exists(), "the sources are no clone")

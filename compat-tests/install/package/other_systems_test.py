@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/other-systems tier=deep seconds=120
 """On a system without apt, `./dev` says what is missing and changes nothing; and the program names its version and commit."""
 
 import os

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/testcontainers tier=rare seconds=900 cpus=1
 """The published Kafka modules of Testcontainers, and the CI services of the manual, start the image on a fake engine.  Needs root.
 
   modules_test.py [TEST ...]          Java and Python, with the image's scripts on the programs of this machine
@@ -15,11 +16,10 @@ import unittest
 from typing import Any
 
 import yaml
-
 from harness import private_machine
 from harness.broker_process import die_with_parent
-from harness.cluster.kept_records import muir
 from harness.cluster.machines import make_bridge
+from harness.commands import must_muir
 from harness.disk.marked_records import kcat
 from harness.paths import ROOT
 from harness.polling import eventually
@@ -87,8 +87,8 @@ class Modules(EngineTest):
         file.write_text((self.folder / "client.properties").read_text() + "sasl.mechanism=SCRAM-SHA-512\nsasl.jaas.config=org.apache."
                         f'kafka.common.security.scram.ScramLoginModule required username="alice" password="{PASSWORD}";\n')
         options = ("-b", address, "--command-config", str(file), "-t", "greetings")
-        muir("produce", *options, given="hello\n")
-        self.assertEqual(muir("consume", *options, "-e"), "hello\n")
+        must_muir("produce", *options, given="hello\n")
+        self.assertEqual(must_muir("consume", *options, "-e"), "hello\n")
 
     def test_java(self) -> None:
         self.check(programs.java(), "apache", "apache-listener", "confluent", "deprecated-zookeeper", "deprecated-kraft")

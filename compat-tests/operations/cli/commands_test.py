@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cli tier=deep seconds=600 cpus=1
 """The commands of `muir` that manage a cluster, their completion and their manual pages."""
 
 import difflib
@@ -11,9 +12,10 @@ import unittest
 
 from harness.broker_process import Broker, muir_program
 from harness.cluster.cluster import Cluster
+from harness.commands import try_muir
 from harness.freezing import freeze
 from operations.cli.scenario import Scenario
-from operations.cli.session import INVALID_ARGUMENT, UNHEALTHY, UNREACHABLE, Session, muir, on_terminal
+from operations.cli.session import INVALID_ARGUMENT, UNHEALTHY, UNREACHABLE, Session, on_terminal
 
 
 class InFolder(unittest.TestCase):
@@ -96,13 +98,13 @@ class Commands(InFolder):
                 done = Session("no-port").run(command)
                 self.assertNotEqual(done.returncode, 0)
                 self.assertIn(error, done.stderr)
-        self.assertIn("Exactly 1 option from [--protected,--env-config,--tiered]", muir("config").stderr)
+        self.assertIn("Exactly 1 option from [--protected,--env-config,--tiered]", try_muir("config").stderr)
 
 
 class Help(InFolder):
     def test_bash_completes_what_is_typed(self) -> None:
         (self.folder / "client.properties").touch()
-        (self.folder / "completion").write_text(muir("completion", "bash").stdout)
+        (self.folder / "completion").write_text(try_muir("completion", "bash").stdout)
         start = f"cd {shlex.quote(str(self.folder))}; source completion; PS1='ready> '; muir() {{ echo \"[$*]\"; }}\n"
         (self.folder / "bashrc").write_text(start)
         lines = {"top\tdesc\torders --outp\tj\t": "topic describe orders --output json",
@@ -115,11 +117,11 @@ class Help(InFolder):
         self.assertEqual(re.findall(r"\[(.*)\]", shown), list(lines.values()), shown)
 
     def test_each_command_has_a_manual_page_and_completions_with_all_its_options(self) -> None:
-        self.assertEqual(muir("manual", str(self.folder)).returncode, 0)
-        scripts = [muir("completion", shell).stdout for shell in ("bash", "zsh")]
+        self.assertEqual(try_muir("manual", str(self.folder)).returncode, 0)
+        scripts = [try_muir("completion", shell).stdout for shell in ("bash", "zsh")]
         commands: list[list[str]] = [[]]
         for words in commands:
-            usage, _, verbs = muir(*words, "--help").stdout.partition("\nSubcommands:\n")
+            usage, _, verbs = try_muir(*words, "--help").stdout.partition("\nSubcommands:\n")
             commands += [[*words, verb] for verb in re.findall(r"^  ([a-z][a-z-]+) ", verbs, re.MULTILINE)]
             page = (self.folder / ("-".join(["muir", *words]) + ".1")).read_text().replace("\\-", "-")
             for option in re.findall(r"^ +(?:-\w,)?(--[a-z-]+)", usage, re.MULTILINE):

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cli-daily tier=deep seconds=300
 """The daily work with records and offsets on the command line."""
 
 import json

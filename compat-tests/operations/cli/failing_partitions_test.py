@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cli/failing-partitions tier=deep seconds=300
 """`muir produce` and `muir consume` serve the healthy partitions, name the others, and catch up when they return."""
 
 import json

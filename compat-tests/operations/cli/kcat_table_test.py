@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cli/kcat-table tier=deep seconds=300
 """The same command lines give the same records and the same output with kcat and with `muir`."""
 
 import concurrent.futures

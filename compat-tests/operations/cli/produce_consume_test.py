@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/produce-consume tier=first seconds=120: {broker} run --set group.initial.rebalance.delay.ms=0 -- {}
 """`muir produce` and `muir consume` against the broker that MUIR_BOOTSTRAP names, beside kcat."""
 
 import base64
@@ -11,6 +12,7 @@ import unittest
 import uuid
 
 from harness.broker_process import muir_program
+from harness.commands import try_muir
 from operations.cli.session import Session
 
 ADDRESS = os.environ["MUIR_BOOTSTRAP"]
@@ -158,8 +160,7 @@ class ProduceAndConsume(unittest.TestCase):
                  (("produce", "-t", "not a name"), "INVALID_TOPIC_EXCEPTION"))
         for arguments, expected in cases:
             with self.subTest(arguments):
-                done = subprocess.run([muir_program(), *arguments, "-b", ADDRESS], input="x\n", capture_output=True, text=True,
-                                      timeout=SECONDS_MAX, check=False)
+                done = try_muir(*arguments, "-b", ADDRESS, given="x\n")
                 self.assertEqual(done.returncode, 1, done.stdout)
                 self.assertIn(expected, done.stderr)
 

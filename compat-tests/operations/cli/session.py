@@ -9,15 +9,11 @@ import subprocess
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from harness.broker_process import muir_program
+from harness.commands import try_muir
 from harness.polling import last_result
 
 SECONDS_MAX = 90
 REFUSED, INVALID_ARGUMENT, UNREACHABLE, UNHEALTHY = 1, 2, 3, 4
-
-
-def muir(*words: str, text: str = "") -> subprocess.CompletedProcess[str]:
-    return subprocess.run([muir_program(), *words], input=text, capture_output=True, text=True, timeout=SECONDS_MAX, check=False)
 
 
 def has(found: Any, wanted: Any) -> bool:
@@ -55,7 +51,7 @@ class Session:
         self.transcript: list[tuple[str, str]] = []  # Each command, with its exit code and what it has printed.
 
     def run(self, command: str, text: str = "") -> subprocess.CompletedProcess[str]:
-        return muir(*shlex.split(command), "--bootstrap-server", self.address, text=text)
+        return try_muir(*shlex.split(command), "--bootstrap-server", self.address, given=text)
 
     def record(self, command: str, done: subprocess.CompletedProcess[str]) -> None:
         self.transcript.append((command, f"{done.stdout}{done.stderr}exit {done.returncode}"))

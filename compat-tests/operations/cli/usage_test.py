@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/cli/usage tier=deep seconds=300
 """How commands choose their cluster, what they say about client settings, and how they help after a mistake."""
 
 import json
@@ -11,10 +12,11 @@ import unittest
 import unittest.mock
 
 from harness.broker_process import Broker, muir_program
+from harness.commands import try_muir
 from harness.free_ports import free_ports
 from harness.security.certificates import Authority
 from harness.security.sasl_broker import PASSWORD, SaslBroker
-from operations.cli.session import INVALID_ARGUMENT, UNHEALTHY, UNREACHABLE, muir, on_terminal
+from operations.cli.session import INVALID_ARGUMENT, UNHEALTHY, UNREACHABLE, on_terminal
 
 EXPLAIN = "acl explain --principal User:ann --operation Read --resource topic:orders"
 OFFLINE = f"doctor --offline --client-config {os.devnull}"  # It chooses a cluster, and does not connect.
@@ -39,7 +41,7 @@ class Usage(unittest.TestCase):
 
     def check(self, command: str, printed: str = "", code: int | None = 0) -> subprocess.CompletedProcess[str]:
         """A `code` of None is any failure."""
-        done = muir(*shlex.split(command))
+        done = try_muir(*shlex.split(command))
         self.assertTrue(done.returncode != 0 if code is None else done.returncode == code, done)
         self.assertIn(printed, done.stdout + done.stderr)
         self.assertNotIn(PASSWORD, done.stdout + done.stderr)
@@ -116,7 +118,7 @@ class Usage(unittest.TestCase):
         for command in ("config delete --topic orders retention.ms", "quota delete --user a producer_byte_rate", "user delete a",
                         "group reset-offsets g -t orders --to-latest", "group delete g", "acl remove --principal User:a",
                         "topic delete orders --yes", "tenant delete acme"):
-            self.assertIn(f"Cluster: {address}, id {cluster_id}\n", muir(*command.split(), "-b", address).stderr)
+            self.assertIn(f"Cluster: {address}, id {cluster_id}\n", try_muir(*command.split(), "-b", address).stderr)
 
     def test_a_command_names_the_error_that_it_retries(self) -> None:
         broker = self.enterContext(Broker(self.folder / "broker", "muir", {"offsets.topic.replication.factor": "2"}))

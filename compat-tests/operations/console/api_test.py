@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/console-api tier=first seconds=600
 """The console's files and /api/v1, without a browser."""
 
 import base64
@@ -18,6 +19,7 @@ from harness.paths import ROOT
 from harness.polling import eventually
 from harness.proxy_process import Proxy
 from harness.record_batch import record_batch
+from harness.schema_client import one_batch
 from harness.tenants.belongings import NOW_MS, acl, produce, scram_user
 from operations.console.routes import CHANGES, ROUTES
 
@@ -159,8 +161,7 @@ class Messages(WithNode):
         record = b"\x92\x80\x80\x21" + b"\0\0\0\x01" + b"\x80\x80\x80\x21" + bytes(size) + b"\0"  # Both lengths as varints.
         rest = struct.pack(">h", 1) + plain[23:61] + gzip.compress(record)
         batch = struct.pack(">qiibI", 0, len(rest) + 9, -1, 2, crc32c(rest)) + rest
-        self.node.client.must("Produce", 12, acks=-1, timeout_ms=60_000, transactional_id=None,
-                              topic_data=[{"name": "compressed", "partition_data": [{"records": batch}]}])
+        self.node.client.must("Produce", 12, **one_batch("compressed", batch))
         self.assert_error(502, "partition 0 of topic compressed", "GET", "topics/compressed/messages")
 
     def test_many_partitions_are_read_together(self) -> None:

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/console-cluster tier=deep seconds=600
 """The routes of the console that combine the responses of several brokers."""
 
 import contextlib

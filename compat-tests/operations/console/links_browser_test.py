@@ -11,7 +11,7 @@ from harness.cluster.link_side import Side
 from harness.console_node import MARKUP, WRITABLE, Console
 from harness.links import Linked
 from harness.record_batch import record_batch
-from harness.schema_client import errors_in
+from harness.schema_client import errors_in, one_batch
 from operations.console.browser import TOO_WIDE, Browser, wait_for
 
 SCREENSHOTS = os.environ.get("SCREENSHOTS")
@@ -31,8 +31,7 @@ def populate(source: Side) -> None:
                     topics=[{"name": "orders", "partitions": [{"partition_index": 0, "committed_offset": 20_000}]}])
         granted = client.must("InitProducerId", 4, transactional_id=MARKUP, transaction_timeout_ms=900_000)
         batch = record_batch([b"open"], int(time.time() * 1000), (granted.producer_id, granted.producer_epoch, 0), TRANSACTIONAL)
-        client.must("Produce", 12, transactional_id=MARKUP, acks=-1, timeout_ms=60_000,
-                    topic_data=[{"name": "payments", "partition_data": [{"records": batch}]}])
+        client.must("Produce", 12, **one_batch("payments", batch, transactional_id=MARKUP))
 
 
 class Links(unittest.TestCase):

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/console-messages tier=deep seconds=600
 """Pages, searches and decoding of messages through /api/v1 (docs/operate/messages.md)."""
 
 import base64

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/console-reverse-proxy tier=deep seconds=300
 """The console behind nginx, with the headers that browsers send from its own page and from other sites."""
 
 import pathlib

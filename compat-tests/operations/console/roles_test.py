@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/console-roles tier=deep seconds=600
 """The roles of the admin listener, its file of users, and logins of Kafka users."""
 
 import pathlib

@@ -9,7 +9,7 @@ from harness.cluster.cluster import Cluster
 from harness.console_node import GROUPS, WRITABLE, Console
 from harness.polling import eventually
 from harness.record_batch import record_batch
-from harness.schema_client import Client, errors_in
+from harness.schema_client import Client, errors_in, one_batch
 from harness.tenants.belongings import first_heartbeat, produce
 from harness.tenants.described_client import OPERATOR, DescribedClient
 
@@ -41,9 +41,8 @@ class ConsoleCluster(DescribedClient):
         eventually("the leaders serve", lambda: self.call("GET", f"topics/{names[-1]}")[1].get("warnings") == [], pause=0.1)
 
     def produce(self, name: str, partition: int, values: list[bytes], timestamp: int | None = None) -> None:
-        data = [{"index": partition, "records": record_batch(values, timestamp or int(time.time() * 1000))}]
-        self.clients[partition % 3].must("Produce", 12, acks=-1, timeout_ms=60_000, transactional_id=None,
-                                         topic_data=[{"name": name, "partition_data": data}])
+        self.clients[partition % 3].must("Produce", 12, **one_batch(name, record_batch(values, timestamp or int(time.time() * 1000)),
+                                                                    partition))
 
     def coordinator(self, key: str, key_type: int = 0) -> Client:
         found = self.clients[0].until(lambda response: not errors_in(response), "FindCoordinator", 3, key=key, key_type=key_type)

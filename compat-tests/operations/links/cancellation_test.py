@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/links/cancellation tier=deep seconds=900
 """Shows what stops a switch: the operator, writers that avoid the proxies, and processes that hang."""
 
 import contextlib

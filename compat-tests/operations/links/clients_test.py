@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/links/clients tier=first seconds=900
 """librdkafka clients do not notice a switch between two Muir clusters, and the checks find damage in their history."""
 
 import unittest

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/links/command tier=deep seconds=900
 """Shows the output, the exit codes and the client files of `muir link`, Ctrl-C, and a command that attaches to a switch."""
 
 import signal

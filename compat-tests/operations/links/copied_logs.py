@@ -13,7 +13,7 @@ from harness.cluster.replicas import log_of
 from harness.links import Linked
 from harness.polling import eventually
 from harness.record_batch import record_batch
-from harness.schema_client import call_once
+from harness.schema_client import call_once, one_batch
 from harness.schema_messages import Fields
 
 # The cleaner leaves such a topic alone, so the test decides which records it has.
@@ -89,8 +89,7 @@ def ask_leader(side: Side, topic: str, name: str, version: int, /, **request: ob
 
 
 def try_produce(side: Side, topic: str, batch: bytes) -> Fields:
-    data = [{"name": topic, "partition_data": [{"index": 0, "records": batch}]}]
-    response = ask_leader(side, topic, "Produce", 9, transactional_id=None, acks=-1, timeout_ms=60_000, topic_data=data)
+    response = ask_leader(side, topic, "Produce", 9, **one_batch(topic, batch))
     result: Fields = response.responses[0].partition_responses[0]
     return result
 

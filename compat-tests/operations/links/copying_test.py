@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/links/copying tier=deep seconds=900
 """Copies have the source's bytes, epochs and log start, are read-only, and lose no record to a reused producer id."""
 
 import contextlib

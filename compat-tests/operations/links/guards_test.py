@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
+# test compat/links/guards tier=deep seconds=900
 """Shows that only a link changes its state and its copies, and which permissions its calls need."""
 
 import contextlib
-import subprocess
 import unittest
 from typing import Any
 
-from harness.broker_process import muir_program
+from harness.commands import try_muir
 from harness.links import Linked
 from harness.live_files import file_contents
 from harness.polling import eventually
@@ -106,7 +106,7 @@ class Guards(unittest.TestCase):
         self.assertGreater(client.must("InitProducerId", 1, transactional_id=None).producer_id, 1 << 32)
         eventually("a snapshot has it", lambda: any(b"@copy:" in one for one in file_contents(node.metadata, "*/*.checkpoint")), 120)
         node.stop()
-        checked = subprocess.run([muir_program(), "migrate", "check", node.file], capture_output=True, text=True, check=False)
+        checked = try_muir("migrate", "check", node.file)
         self.assertIn("metadata.version", checked.stdout)
         self.assertNotIn("(topics)", checked.stdout)
         node.start()

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/links/host tier=deep seconds=900
 """One link keeps the standby of a small host."""
 
 from operations.links.hosts import keep_tenants_apart, rehearse_and_fail_over

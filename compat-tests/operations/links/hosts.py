@@ -10,7 +10,7 @@ import time
 from harness.cluster.link_side import Side, offsets_of
 from harness.links import Linked
 from harness.record_batch import record_batch
-from harness.schema_client import Client, errors_in
+from harness.schema_client import Client, errors_in, one_batch
 from harness.security.certificates import Authority
 from harness.security.raw_login import log_in
 from operations.links import mirrored as m
@@ -40,9 +40,8 @@ class Host:
         address = self.addresses[side][side.leader(f"{name}__orders").node_id]
         with contextlib.closing(Client(address, tls=self.tls, server_name=f"{name}.test")) as client:
             assert log_in(client.connection, "SCRAM-SHA-256", "admin", f"{name}-secret")[0] == 0, name
-            data = [{"name": "orders", "partition_data": [{"records": record_batch([value], int(time.time() * 1000))}]}]
-            response = client.until(lambda one: not errors_in(one), "Produce", 7, transactional_id=None, acks=-1, timeout_ms=60_000,
-                                    topic_data=data)
+            batch = record_batch([value], int(time.time() * 1000))
+            response = client.until(lambda one: not errors_in(one), "Produce", 7, **one_batch("orders", batch))
         return int(response.responses[0].partition_responses[0].base_offset)
 
     def work(self, side: Side, names: list[str], value: bytes, is_kept: bool = True) -> None:

@@ -1,3 +1,4 @@
+# test compat/links/import tier=deep seconds=900
 """Groups of each type and open transactions continue after a switch, and recover after a failover."""
 
 import copy

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/links/logins tier=deep seconds=900
 """Shows links over TLS with each SASL mechanism, and the IAM of a mock of Amazon MSK for links, proxies and commands."""
 
 import base64
@@ -7,14 +8,14 @@ import contextlib
 import hashlib
 import http.server
 import os
-import subprocess
 import threading
 import time
 import unittest
 import unittest.mock
 import urllib.parse
 
-from harness.broker_process import NO_CLOUD, muir_program
+from harness.broker_process import NO_CLOUD
+from harness.commands import try_muir
 from harness.links import Linked
 from harness.proxy_process import Proxy
 from harness.s3_mock import signature_of
@@ -141,8 +142,7 @@ class Logins(unittest.TestCase):
         file = linked.folder / "client.properties"
         for mechanism in "OAUTHBEARER", "AWS_MSK_IAM":
             file.write_text("".join(f"{key}={value}\n" for key, value in msk_file('awsProfileName="east"', mechanism).items()))
-            done = subprocess.run([muir_program(), "topic", "list", "-b", msk.address, "--command-config", str(file)],
-                                  capture_output=True, text=True, check=False)
+            done = try_muir("topic", "list", "-b", msk.address, "--command-config", file)
             self.assertEqual((done.returncode, done.stderr), (0, ""))
             linked.link("check", "--source", msk.address, "--source-config", str(file))
         self.assertEqual(set(signers), {"PROFILE"})

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/links/manual tier=deep seconds=900
 """Runs the examples of docs/features/links.md and docs/operate/disaster-recovery.md."""
 
 import json

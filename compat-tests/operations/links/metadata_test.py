@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/links/metadata tier=deep seconds=900
 """Shows that topics, settings, ACLs and quotas follow the source, and that no doubt about the source deletes a copy."""
 
 import unittest

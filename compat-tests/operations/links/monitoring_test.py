@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/links/monitoring tier=deep seconds=900
 """Shows a link in the HTTP API, in `muir doctor` and in the metrics, and evaluates the alerts on those metrics."""
 
 import json

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/links/proof tier=deep seconds=900
 """A switch proves that the clients will work, and touches only what belongs to its link."""
 
 import contextlib

@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
+# test compat/links/proxies tier=deep seconds=900
 """Proxies that follow a real link: registrations, restarts, logins, and link calls of their clients."""
 
 import contextlib
-import subprocess
 import unittest
 
-from harness.broker_process import muir_program
 from harness.cluster.link_side import Side
+from harness.commands import must_muir
 from harness.links import Linked
 from harness.polling import eventually
 from harness.proxy_process import Proxy, Settings
@@ -89,7 +89,7 @@ class Proxies(unittest.TestCase):
                         {"resource_type": 76, "resource_name": linked.name, "configs": [{"name": verb, "value": "0"}]}])
                     self.assertEqual(errors_in(response), {"CLUSTER_AUTHORIZATION_FAILED"})
             with Proxy(linked.folder / "proxy", linked.destination.bootstrap, allowing("alter")) as proxy:
-                subprocess.run([muir_program(), "link", "pause", linked.name, "-b", proxy.address], check=True, stdout=subprocess.DEVNULL)
+                must_muir("link", "pause", linked.name, "-b", proxy.address)
             linked.wait_for_status(lambda status: status["phase"] == "paused")
 
 

@@ -9,7 +9,7 @@ from harness.cluster.link_side import LEADER_ERRORS, SECONDS_MAX, Side, offsets_
 from harness.disk.group_members import ConsumerMember, Member, ShareMember, StreamsMember
 from harness.polling import eventually, last_result
 from harness.record_batch import record_batch
-from harness.schema_client import Client, errors_in, try_call
+from harness.schema_client import Client, errors_in, one_batch, try_call
 from harness.schema_messages import Fields
 
 GROUP, TRANSACTION = 0, 1
@@ -119,8 +119,7 @@ class Producer:
         batch = record_batch([b"value"], int(time.time() * 1000), (self.id, self.epoch, self.sequences[topic]), TRANSACTIONAL)
         with contextlib.closing(self.side.client(self.side.leader(topic).node_id)) as client:
             succeeded(client.until(lambda one: not errors_in(one) & {*LEADER_ERRORS, "NOT_ENOUGH_REPLICAS"}, "Produce",
-                                   12 if self.is_v2 else 11, transactional_id=self.name, acks=-1, timeout_ms=60_000,
-                                   topic_data=[{"name": topic, "partition_data": [{"records": batch}]}]))
+                                   12 if self.is_v2 else 11, **one_batch(topic, batch, transactional_id=self.name)))
         self.sequences[topic] += 1
 
     def add_offsets(self) -> set[str]:

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/links/standby tier=deep seconds=900
 """A standby keeps what it has, survives drills, and fails over on a bad day."""
 
 import contextlib
@@ -11,7 +12,7 @@ from harness.cluster.link_side import SECONDS_MAX, Side
 from harness.links import Linked
 from harness.polling import eventually
 from harness.record_batch import record_batch
-from harness.schema_client import Client
+from harness.schema_client import Client, one_batch
 from operations.links import copied_logs as logs
 from operations.links import mirrored as m
 from operations.links.scripted_clients import Producer, await_log, commit, committed
@@ -21,8 +22,7 @@ TABLE = {"cleanup.policy": "compact", "segment.ms": "50", "delete.retention.ms":
 
 
 def put(side: Side, key: str, value: bytes | None) -> None:
-    data = [{"name": "table", "partition_data": [{"records": record_batch([value], int(time.time() * 1000), key=key.encode())}]}]
-    side.call_leader("table", 0, "Produce", 7, transactional_id=None, acks=-1, timeout_ms=60_000, topic_data=data)
+    side.call_leader("table", 0, "Produce", 7, **one_batch("table", record_batch([value], int(time.time() * 1000), key=key.encode())))
 
 
 def rows(side: Side) -> dict[str, str]:

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/links/state tier=deep seconds=900
 """A link renames, describes and persists the groups and transactions of its source, also one that hangs or denies them."""
 
 import unittest

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/links/tenant_metadata tier=deep seconds=900
 """Shows that a link keeps to the rules of its tenant, and that an encrypted tenant moves with its users, and back."""
 
 import contextlib

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/links/truncation tier=deep seconds=900
 """All replicas of a copy follow a truncation and a reversal.  An emptied or compacted source removes nothing."""
 
 from harness.links import Linked

@@ -26,7 +26,7 @@ from harness.links import Linked
 from harness.polling import eventually
 from harness.proxy_process import Proxy
 from harness.record_batch import record_batch
-from harness.schema_client import request_frame
+from harness.schema_client import one_batch, request_frame
 from harness.security.certificates import Authority
 from harness.security.raw_login import Scram
 from operations.links import mirrored as m
@@ -44,8 +44,7 @@ class Crowd(threading.Thread):
     def __init__(self, address: str, authority: Authority) -> None:
         super().__init__(daemon=True)
         self.address, self.tls = address.split(":"), ssl.create_default_context(cafile=authority.certificate)
-        data = [{"name": "crowd", "partition_data": [{"records": record_batch([b"x"], int(time.time() * 1000))}]}]
-        self.produce = request_frame("Produce", 7, transactional_id=None, acks=-1, timeout_ms=30_000, topic_data=data)
+        self.produce = request_frame("Produce", 7, **one_batch("crowd", record_batch([b"x"], int(time.time() * 1000))))
         self.counts, self.longest, self.ends = [0] * CONNECTIONS, 0.0, False
 
     async def write(self, number: int) -> None:

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/migration/checker tier=deep seconds=60
 """A right history passes check_applications.py, and each wrong one gets the complaint for its fault."""
 
 import unittest

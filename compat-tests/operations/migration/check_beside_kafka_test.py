@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/migrate-check/beside-kafka tier=deep seconds=400 cpus=1
 """`muir migrate check` beside a running Apache Kafka with tiered storage and a dynamic plug-in, and then the start of Muir."""
 
 import os

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/migrate-check/nodes tier=deep seconds=400 cpus=1
 """`muir migrate check` on directories, permissions, options of the JVM and a running cluster.  Starts confirm the verdicts."""
 
 import os

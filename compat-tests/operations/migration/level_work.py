@@ -8,7 +8,8 @@ from harness.broker_process import new_cluster_id
 from harness.cluster.replicas import log_of
 from harness.polling import eventually
 from harness.record_batch import record_batch
-from operations.migration.mixed_nodes import (Client, Fields, Node, api_versions, call, connect, errors_in, finalized_levels, must)
+from harness.schema_client import one_batch
+from operations.migration.mixed_nodes import Client, Fields, Node, api_versions, call, connect, errors_in, finalized_levels, must
 
 TOPIC_RESOURCE, GROUP_RESOURCE = 2, 32
 ACCEPT = 1
@@ -154,8 +155,8 @@ class LevelWork:
                                  TRANSACTIONAL_BATCH)
             for index, leader in enumerate(self.nodes):
                 with connect(leader.address) as producer:
-                    producer.until(succeeded, "Produce", 12 if is_version_2 else 11, transactional_id=key, acks=-1, timeout_ms=60000,
-                                   topic_data=[{"name": self.name, "partition_data": [{"index": index, "records": batch}]}])
+                    producer.until(succeeded, "Produce", 12 if is_version_2 else 11, **one_batch(self.name, batch, index,
+                                                                                                 transactional_id=key))
             client.must("EndTxn", 5 if is_version_2 else 4, transactional_id=key, producer_id=given.producer_id,
                         producer_epoch=given.producer_epoch, committed=True)
             client.until(is_committed, "DescribeTransactions", transactional_ids=[key])

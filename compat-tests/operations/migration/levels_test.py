@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/migration/levels tier=rare seconds=900 cpus=1: {} 4.1 --levels 27
 """Upgrades a cluster of one Muir node and one Apache Kafka node from metadata level 21 to the highest of a release.
 
 Each release runs twice, once with each kind as the controller.  At every level the brokers do the work of level_work.py.

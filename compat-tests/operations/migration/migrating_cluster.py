@@ -9,8 +9,8 @@ from typing import Any
 
 from harness.broker_process import muir_program
 from harness.cluster.cluster import BOTH_ROLES, Cluster, Node
-from harness.cluster.kept_records import muir
 from harness.cluster.machines import Machine
+from harness.commands import must_muir
 from harness.polling import eventually
 
 SETTLE_SECONDS_MAX = 180
@@ -60,7 +60,7 @@ class MigratingCluster(Cluster):
 
     def admin(self, *arguments: str, given: str = "") -> Any:
         """Returns the result of a command such as `muir topic list`."""
-        return json.loads(muir(*arguments, "-b", self.bootstrap, *self.client_options, "-o", "json", given=given))
+        return json.loads(must_muir(*arguments, "-b", self.bootstrap, *self.client_options, "-o", "json", given=given))
 
     def settle(self) -> None:
         """Blocks until every replica and controller is in sync, and every broker leads its partitions."""

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/migration/other-levels tier=deep seconds=600
 """Muir nodes at the edges of their levels: they stop at metadata of a later release, and follow an upgrade from level 7."""
 
 import contextlib

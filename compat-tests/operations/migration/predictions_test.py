@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/migrate-check/predictions tier=deep seconds=600 cpus=1
 """predictions_test.py [NAME...]: runs `muir migrate check` on each file in configurations/, and confirms it by the start.
 
 Where the check predicts a refusal, the start must fail with a predicted message.  The remedies are then applied, and the

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/migration/quorums tier=deep seconds=900 cpus=1: {} 4.4 --only upgrade join
 """Mixes dedicated controllers of Muir and of Apache Kafka in one quorum.  A Muir broker creates a topic after each step.
 
   quorums_test.py 4.1 4.4                 every scenario

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/migration/roll-over tier=rare seconds=1200 cpus=all: {} secure --seed 1
 """A cluster of Apache Kafka under load becomes Muir node by node, and goes back.  Then the checkers look at the histories.
 
 Each of three machines has a network namespace.  A step is that of docs/start/migration.md: check the node, stop it, start the

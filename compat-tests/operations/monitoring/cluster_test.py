@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/monitoring/cluster tier=deep seconds=600
 """The metrics of three nodes: the names that three Kafka nodes have after the same work, and the values of replication."""
 
 import contextlib

@@ -2,9 +2,9 @@
 
 from harness import share_member
 from harness.cluster.cluster import Cluster
+from harness.commands import kcat
 from harness.schema_client import Client
 from harness.tenants.belongings import fetch, produce
-from operations.monitoring.workload import kcat
 
 SETTINGS = {"offsets.topic.num.partitions": "3", "transaction.state.log.num.partitions": "3",
             "share.coordinator.state.topic.num.partitions": "3", "group.initial.rebalance.delay.ms": "0",

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/monitoring/connections tier=deep seconds=600
 """The metrics of a proxy's upstream connections, and the expiry of the certificates of brokers and proxies."""
 
 import contextlib

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/monitoring/coordinators tier=deep seconds=600
 """The values of the coordinators' metrics after known requests, and a scrape of very many groups."""
 
 import contextlib

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/monitoring/datadog tier=deep seconds=600
 """docs/operate/monitoring/datadog.yaml against a broker.  With --with-check, Datadog's own check from PyPI reads it too."""
 
 import json

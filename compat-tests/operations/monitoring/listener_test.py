@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/monitoring/listener tier=deep seconds=600
 """muir.admin.listener: health checks, who may use it, and what it does with bad requests."""
 
 import base64

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/monitoring/metrics tier=deep seconds=600
 """The metrics of one node: Kafka's names, types and labels, their values after known traffic, and docs/reference/metrics.md.
 
 With MUIR_WRITE_DOCS=1 it writes that page.

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/monitoring/quotas tier=deep seconds=600
 """The metrics of client quotas, on a broker with several shards, on a proxy and on a separate controller."""
 
 import math

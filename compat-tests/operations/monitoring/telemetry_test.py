@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/monitoring/telemetry tier=deep seconds=600
 """Metrics that clients push (KIP-714).  With BROKER_KIND=kafka the checks of the protocol run against Apache Kafka."""
 
 import gzip

@@ -1,8 +1,8 @@
 """A little traffic of every common kind, so that a broker has the series that appear only with use."""
 
-import subprocess
 import time
 
+from harness.commands import kcat
 from harness.kafka_messages import create_topic, produce
 from harness.polling import eventually
 from harness.raw_connection import RawConnection
@@ -11,11 +11,6 @@ from harness.record_batch import record_batch
 TOPIC, COMPACTED, GROUP = "orders", "prices", "billing"
 RECORDS, CONSUMED = 10, 4
 CORRUPT_MESSAGE, MESSAGE_TOO_LARGE, INVALID_RECORD = 2, 10, 87
-
-
-def kcat(address: str, *arguments: str, text: str = "") -> str:
-    return subprocess.run(["kcat", "-q", "-b", address, *arguments], input=text, capture_output=True, text=True,
-                          timeout=120, check=True).stdout
 
 
 def batch(*values: bytes, crc: int | None = None) -> bytes:

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tools/balance tier=deep seconds=600
 """A broker joins three others, and gets its share of bytes and leaders: by `muir cluster balance`, and automatically.
 
 With BROKER_KIND=kafka, `balance_test.py Command` runs the command against Apache Kafka.
@@ -13,7 +14,7 @@ import unittest
 
 from harness.broker_process import die_with_parent, muir_program
 from harness.cluster.cluster import Cluster
-from harness.cluster.kept_records import muir
+from harness.commands import must_muir, try_muir
 from harness.polling import eventually
 
 TOPIC, PARTITIONS, REPLICAS = "orders", 12, 2
@@ -40,7 +41,7 @@ class ClusterTest(unittest.TestCase):
         self.write(RECORDS_PER_PARTITION)
 
     def ask(self, *arguments: str) -> typing.Any:
-        return json.loads(muir(*arguments, *self.options, "-o", "json"))
+        return json.loads(must_muir(*arguments, *self.options, "-o", "json"))
 
     def write(self, count: int) -> None:
         for partition in range(PARTITIONS):
@@ -87,7 +88,7 @@ class ClusterTest(unittest.TestCase):
         leaders = [partition["leader"] for partition in self.ask("topic", "describe", TOPIC)["partitions"]]
         self.assertEqual([leaders.count(broker) for broker in (1, 2, 3, 4)], [PARTITIONS // 4] * 4)
         self.assertEqual(self.plan()["moves"], [])
-        self.assertTrue(sorted(muir("consume", *self.options, "-t", TOPIC, "-e").split()) == self.written, "records differ")
+        self.assertTrue(sorted(must_muir("consume", *self.options, "-t", TOPIC, "-e").split()) == self.written, "records differ")
 
 
 class Command(ClusterTest):
@@ -103,8 +104,7 @@ class Command(ClusterTest):
     def check_refusals(self) -> None:
         for option, value in (("--throttle", "0"), ("--batch-size", "0"), ("--tolerance-percent", "101"),
                               ("--tolerance-bytes", "-1"), ("--max-disk-percent", "0")):
-            done = subprocess.run([muir_program(), "cluster", "balance", *self.options, f"{option}={value}"],
-                                  capture_output=True, text=True, check=False)
+            done = try_muir("cluster", "balance", *self.options, f"{option}={value}")
             self.assertTrue(done.returncode == 2 and option in done.stderr, done)
 
     def check_dry_run(self) -> None:
@@ -112,7 +112,7 @@ class Command(ClusterTest):
         plan = self.plan()
         self.assertEqual(sum(move["copied_bytes"] > 0 for move in plan["moves"]), PARTITIONS * REPLICAS // 4)
         self.assertEqual([broker["leaders_after"] for broker in plan["brokers"]], [PARTITIONS // 4] * 4)
-        self.assertIn("Without --dry-run", muir("cluster", "balance", "--dry-run", *self.options, *LIMITS))
+        self.assertIn("Without --dry-run", must_muir("cluster", "balance", "--dry-run", *self.options, *LIMITS))
         self.assertEqual((self.replicas(), self.throttles()), before)
 
     def check_cordon(self) -> None:

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tools/container-files tier=deep seconds=600
 """Runs the compose files and the Kubernetes manifests of docker/ without a container engine.
 
 Each container is a process with the command and the variables of its file, in a network namespace of its own.  Its
@@ -15,10 +16,9 @@ import typing
 import unittest
 
 import yaml
-
 from harness.broker_process import Broker, command_of, die_with_parent, muir_program, new_cluster_id
-from harness.cluster.kept_records import muir
 from harness.cluster.machines import NetworkedMachine, make_bridge
+from harness.commands import must_muir
 from harness.container import Container
 from harness.exposition import get
 from harness.paths import ROOT
@@ -91,18 +91,18 @@ class ContainerFiles(unittest.TestCase):
     def check_three_nodes(self, nodes: list[Container], addresses: list[str], arguments: list[str]) -> None:
         """A record survives the restart of a node, which then catches up."""
         def has_three_replicas() -> bool:
-            topic = json.loads(muir("topic", "describe", "greetings", "-b", addresses[1], "-o", "json"))
+            topic = json.loads(must_muir("topic", "describe", "greetings", "-b", addresses[1], "-o", "json"))
             return len(topic["partitions"][0]["isr"]) == 3
 
         eventually("all brokers are known", lambda: all(
-            json.loads(muir("cluster", "health", "-b", address, "-o", "json"))["broker_count"] == 3 for address in addresses))
-        muir("produce", "-b", addresses[0], "-t", "greetings", given="hello\n")
+            json.loads(must_muir("cluster", "health", "-b", address, "-o", "json"))["broker_count"] == 3 for address in addresses))
+        must_muir("produce", "-b", addresses[0], "-t", "greetings", given="hello\n")
         self.assertEqual(nodes[0].stop(), 0)
-        muir("produce", "-b", addresses[1], "-t", "greetings", given="again\n")
+        must_muir("produce", "-b", addresses[1], "-t", "greetings", given="again\n")
         self.launch(nodes[0], arguments)
         self.wait_until_healthy(nodes)
         eventually("three replicas are in sync", has_three_replicas, 120)
-        self.assertEqual(muir("consume", "-b", addresses[0], "-t", "greetings", "-e"), "hello\nagain\n")
+        self.assertEqual(must_muir("consume", "-b", addresses[0], "-t", "greetings", "-e"), "hello\nagain\n")
 
     def test_the_compose_file_of_one_node_has_a_console(self) -> None:
         service = services_of("compose.yaml")["kafka"]
@@ -110,7 +110,7 @@ class ContainerFiles(unittest.TestCase):
         node = self.container(self.machines(["kafka"])["kafka"], service["environment"])
         self.launch(node, IMAGE_COMMAND)
         self.wait_until_healthy([node])
-        muir("produce", "-b", "kafka:19092", "-t", "greetings", given="hello\n")
+        must_muir("produce", "-b", "kafka:19092", "-t", "greetings", given="hello\n")
         self.assertIn("greetings", get("http://kafka:9404/api/v1/topics", {"Host": "localhost:9404"})[1])
         self.assertEqual(status_of("kafka", 9404, "/api/v1/topics"), 403)  # Any site could have such a name.
 

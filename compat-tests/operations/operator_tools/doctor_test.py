@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tools/doctor tier=deep seconds=300
 """`muir doctor` finds the faults of a running cluster and of a client's file, and no longer after the cure."""
 
 import json
@@ -8,9 +9,8 @@ import subprocess
 import tempfile
 import unittest
 
-from harness.broker_process import muir_program
 from harness.cluster.cluster import Cluster
-from harness.cluster.kept_records import muir
+from harness.commands import must_muir, try_muir
 from harness.paths import ROOT
 from harness.polling import eventually
 
@@ -19,7 +19,7 @@ UNHEALTHY, INVALID_ARGUMENT = 4, 2
 
 
 def doctor(*arguments: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([muir_program(), "doctor", *arguments], capture_output=True, text=True, timeout=120, check=False)
+    return try_muir("doctor", *arguments)
 
 
 def findings(*arguments: str) -> dict[str, list[str]]:
@@ -39,13 +39,13 @@ class Doctor(unittest.TestCase):
     def test_a_cluster_with_a_client(self) -> None:
         cluster = self.enterContext(Cluster(self.folder, {"auto.create.topics.enable": "false", "muir.undelete.retention.ms": "86400000"}))
         server = ["-b", cluster.nodes[0].address]
-        eventually("three brokers are known", lambda: json.loads(muir("cluster", "health", *server, "-o", "json"))["broker_count"] == 3)
-        muir("topic", "create", "sound", *server)
+        eventually("all brokers are known", lambda: json.loads(must_muir("cluster", "health", *server, "-o", "json"))["broker_count"] == 3)
+        must_muir("topic", "create", "sound", *server)
         self.assertEqual(findings(*server), {})
 
-        muir("topic", "create", "lonely", "--replication-factor", "1", "--partitions", "3", *server)
-        muir("config", "set", "--topic", "sound", "unclean.leader.election.enable=true", *server)
-        muir("config", "set", "--broker", "2", "leader.replication.throttled.rate=5000", *server)
+        must_muir("topic", "create", "lonely", "--replication-factor", "1", "--partitions", "3", *server)
+        must_muir("config", "set", "--topic", "sound", "unclean.leader.election.enable=true", *server)
+        must_muir("config", "set", "--broker", "2", "leader.replication.throttled.rate=5000", *server)
         self.client.write_text("acks=all\nsession.timeout.ms=5000\nheartbeat.interval.ms=500\n")
         expected = {"single-replica": ["lonely"], "unclean-election": ["sound"], "forgotten-throttle": ["2"],
                     "session-timeout": [str(self.client)]}
@@ -54,8 +54,8 @@ class Doctor(unittest.TestCase):
         self.assertEqual(table.returncode, UNHEALTHY)
         self.assertRegex(table.stdout, r"warning: +single-replica\ntopic: +lonely\nfound: +replicas: 1\nreason: .+\ncure: ")
 
-        muir("config", "delete", "--topic", "sound", "unclean.leader.election.enable", *server)
-        muir("config", "delete", "--broker", "2", "leader.replication.throttled.rate", *server)
+        must_muir("config", "delete", "--topic", "sound", "unclean.leader.election.enable", *server)
+        must_muir("config", "delete", "--broker", "2", "leader.replication.throttled.rate", *server)
         cluster.node(3).stop()
         expected_rules = {"single-replica", "missing-broker", "missing-controller", "offline-partitions", "under-replicated"}
         eventually("the stopped broker is found", lambda: set(findings(*server)) == expected_rules)

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tools/offline tier=deep seconds=400
 """kafka-dump-log.sh and kafka-storage.sh of the package print what Apache Kafka's tools print, with the same exit codes.
 
 The files are those of a released version, of a broker with transactions and groups of every type, of message formats 0

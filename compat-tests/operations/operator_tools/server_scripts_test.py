@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tools/server-scripts tier=deep seconds=300
 """The installed scripts with Kafka's names format, start and stop brokers, as an Ansible role calls them.
 
 The test runs in a PID namespace of its own, so that kafka-server-stop.sh sees no broker but those of the test.

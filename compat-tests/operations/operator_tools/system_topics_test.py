@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tools/system-topics tier=deep seconds=400
 """No request destroys a topic with the state of the brokers: docs/reference/system-topics.md."""
 
 import concurrent.futures

@@ -5,7 +5,6 @@ import json
 import os
 import pathlib
 import signal
-import subprocess
 import threading
 import time
 import typing
@@ -13,8 +12,9 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from harness import tiering
-from harness.broker_process import Broker, muir_program, new_cluster_id
+from harness.broker_process import Broker, new_cluster_id
 from harness.cluster.cluster import BOTH_ROLES, Cluster
+from harness.commands import try_muir
 from harness.exposition import get
 from harness.freezing import freeze
 from harness.injection import Injection
@@ -43,12 +43,8 @@ PATIENT = {**tiering.quick_settings(interval_ms=1000), "muir.shards": "1", "brok
            "replica.lag.time.max.ms": "600000", "broker.heartbeat.interval.ms": "500", "muir.tenants.usage.interval.ms": "5000"}
 
 
-def muir(*arguments: object) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([muir_program(), *map(str, arguments)], capture_output=True, text=True, check=False, timeout=SECONDS_MAX)
-
-
 def result_of(broker: Broker, *command: str) -> Any:
-    return json.loads(muir(*command, "-b", broker.address, "-o", "json").stdout)
+    return json.loads(try_muir(*command, "-b", broker.address, "-o", "json").stdout)
 
 
 def troubles_of(client: Client, node_id: int = 1) -> dict[str, dict[str, str]]:
@@ -381,7 +377,7 @@ def link_source(play: Play) -> None:
 def topic_of_schemas(play: Play) -> None:
     (broker,) = play.nodes(1, {"muir.schema.registry.enable": "true"})
     topic = play.topic("_schemas").create(LOCAL)
-    play.appear(broker, lambda: muir("schema", "list", "-b", broker.address))
+    play.appear(broker, lambda: try_muir("schema", "list", "-b", broker.address))
     topic.configure({"cleanup.policy": "compact"})
 
 

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tools/troubles tier=deep seconds=600
 """Makes background jobs fail and hang, and sees their troubles appear and go: docs/operate/troubles.md.
 
 The tests mostly wait, so they run at the same time, each in its own process.  Arguments select tests by parts of their names.
@@ -14,23 +15,12 @@ import unittest
 import urllib.request
 
 from harness.broker_process import die_with_parent
+from harness.commands import try_muir
 from harness.exposition import scrape
 from harness.paths import ROOT
 from harness.polling import eventually
-from operations.operator_tools.trouble_scenarios import (
-    CANNOT_HANG,
-    FAILS,
-    HANGS,
-    LOCAL,
-    SCENARIOS,
-    Play,
-    TroubleCase,
-    frozen,
-    muir,
-    result_of,
-    troubles_of,
-    wait_for_troubles,
-)
+from operations.operator_tools.trouble_scenarios import (CANNOT_HANG, FAILS, HANGS, LOCAL, SCENARIOS, Play, TroubleCase, frozen, result_of,
+                                                         troubles_of, wait_for_troubles)
 
 START_PAUSE_SECONDS = 1  # Only the start of a test needs much CPU.
 
@@ -48,7 +38,7 @@ class Commands(TroubleCase):
     def test_health_notices_a_broker_that_has_just_frozen(self) -> None:
         first, second = self.nodes(2, {"broker.session.timeout.ms": "9000"})
         self.topic().create(LOCAL, [[1, 2]])
-        self.assertIn("no trouble 'log_gap'", muir("cluster", "wait", "-b", first.address, "--ignore", "log_gap").stderr)
+        self.assertIn("no trouble 'log_gap'", try_muir("cluster", "wait", "-b", first.address, "--ignore", "log_gap").stderr)
         with frozen(second):
             self.assertEqual(result_of(first, "cluster", "health")["missing_brokers"], [2])
 
@@ -81,7 +71,7 @@ class Commands(TroubleCase):
         key.write_text("not a key")
         remedy = wait_for_troubles(broker, {"key-source"})["key-source"]["remedy"]
         for command in ("cluster", "health"), ("doctor",):
-            done = muir(*command, "-b", broker.address)
+            done = try_muir(*command, "-b", broker.address)
             self.assertEqual((done.returncode, remedy in done.stdout), (4, True))
         self.assertEqual(scrape(port).value("muir_troubles", kind="key-source"), 1)
         urllib.request.urlopen(f"http://127.0.0.1:{port}/readyz").close()
@@ -99,10 +89,10 @@ class Commands(TroubleCase):
         broker = self.start_broker({"ssl.key.password": "s3cr3t", "custom.password": "s3cr3t",
                                     "sasl.oauthbearer.token.endpoint.url": "https://user:s3cr3t@localhost/token"})
         file = self.folder / "bundle.json"
-        muir("doctor", "-b", broker.address, "--bundle", file)
+        try_muir("doctor", "-b", broker.address, "--bundle", file)
         self.assertEqual(json.loads(file.read_text())["settings"]["1"]["log.dirs"], str(broker.data))
         self.assertNotIn("s3cr3t", file.read_text())
-        self.assertIn("File exists", muir("doctor", "-b", broker.address, "--bundle", file).stderr)
+        self.assertIn("File exists", try_muir("doctor", "-b", broker.address, "--bundle", file).stderr)
 
     def test_every_kind_is_in_the_manual_and_fails_and_hangs(self) -> None:
         samples = scrape(int(self.start_broker().settings["muir.admin.listener"])).samples

@@ -1,4 +1,6 @@
 #!/usr/bin/env python3
+# test compat/settings/described tier=deep seconds=400
+# test compat/settings/described-by-kafka tier=deep seconds=600 cpus=1: {} --with-kafka
 """DescribeConfigs of a controller, a broker and a combined node, on files like those of Strimzi's operator.
 
 The operator's rule must find no difference.  With --with-kafka, Apache Kafka runs on the same files, and every field of every

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/settings/effects tier=deep seconds=400
 """Dynamic settings of brokers have their effect, on topics and groups that exist already."""
 
 import contextlib

@@ -1,4 +1,6 @@
 #!/usr/bin/env python3
+# test compat/settings/listeners tier=deep seconds=400
+# test compat/settings/listeners-of-kafka tier=deep seconds=600 cpus=1: BROKER_KIND=kafka {} LikeKafka
 """Adds and removes listeners of a running broker.  The class LikeKafka also passes with BROKER_KIND=kafka."""
 
 import contextlib
@@ -13,7 +15,8 @@ import unittest
 import urllib.request
 from collections.abc import Iterator
 
-from harness.broker_process import Broker, muir_program
+from harness.broker_process import Broker
+from harness.commands import must_muir
 from harness.free_ports import free_ports
 from harness.kafka_messages import alter_broker_config, create_topic, produce
 from harness.polling import eventually
@@ -282,8 +285,7 @@ class OfMuir(ListenerCase):
         self.broker.start()
         change(self.broker, self.listeners(without="PUBLIC"))
         self.assert_closed(self.broker.addresses["PUBLIC"])
-        subprocess.run([muir_program(), "health", self.broker.file, "--override", f"advertised.listeners={advertised}"],
-                       timeout=SECONDS_MAX, check=True)
+        must_muir("health", self.broker.file, "--override", f"advertised.listeners={advertised}")
 
     def test_a_listener_is_not_opened_with_less_protection_than_it_asks_for(self) -> None:
         self.broker.settings |= {"config.providers": "env",

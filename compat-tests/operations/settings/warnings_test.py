@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/settings/warnings tier=deep seconds=400
 """A setting that is accepted has its effect, or a warning says that it has none."""
 
 import contextlib

@@ -8,8 +8,8 @@ import tempfile
 import unittest
 from typing import Any
 
-from harness.broker_process import muir_program
 from harness.cluster.link_side import Side
+from harness.commands import try_muir
 from harness.polling import eventually
 
 KEEPING = {"muir.undelete.retention.ms": "86400000", "log.retention.check.interval.ms": "200", "log.initial.task.delay.ms": "0"}
@@ -38,8 +38,7 @@ class Keeping(unittest.TestCase):
         return self.side
 
     def command(self, *arguments: str) -> "subprocess.CompletedProcess[str]":
-        return subprocess.run([muir_program(), *arguments, "-b", self.side.client_bootstrap], capture_output=True, text=True, timeout=180,
-                              check=False)
+        return try_muir(*arguments, "-b", self.side.client_bootstrap)
 
     def topic(self, *arguments: str) -> Any:
         done = self.command("topic", *arguments, "--output", "json")

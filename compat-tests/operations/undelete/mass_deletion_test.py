@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/undelete/mass_deletion tier=deep seconds=900
 """Runs librdkafka_test.py with the Python that has that client."""
 
 import os

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/undelete/records tier=deep seconds=900
 """Protection and undelete use the retention that applies, and any replica's copy or the tiered store serves."""
 
 import functools

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/undelete/tenants tier=deep seconds=900
 """Tenants undo their own deletions, and keep no more than their share."""
 
 import time

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/undelete/topics tier=deep seconds=900
 """Protections reject deletions, and deleted topics and records return."""
 
 import shutil

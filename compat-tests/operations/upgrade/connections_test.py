@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/upgrade/connections tier=deep seconds=300
 """What becomes of each kind of connection in an upgrade in place, and of requests in progress at a stop."""
 
 import base64

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/upgrade tier=deep seconds=400 cpus=1: {} {build}/upgrade_load
 """Upgrades in place under load: no client reports a disconnect, and each group reads every record once and in order.
 
 load_test.py UPGRADE_LOAD [--long]: 3 upgrades of one node and 3 of a cluster, with librdkafka.  The long form has 20 of

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/upgrade/refusals tier=deep seconds=300
 """An upgrade in place that cannot succeed leaves the old program serving, and `muir upgrade` says why."""
 
 import os

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/keycloak tier=deep seconds=300
 """Strimzi's Keycloak authorizer with a mock server.  --with-kafka also runs the tables on Apache Kafka with the plug-in,
 and forwards requests between Java and Muir nodes."""
 

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/opa-matrix tier=deep seconds=300 cpus=1: {} {build}/trace_player
 """Plays every check of every API to Muir under OPA, without a cache, and compares the responses with a reference.
 
 The reference is Muir with the same rules as ACLs, which compat/acl compares with Apache Kafka, and OPA is a mock.  With

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/opa tier=deep seconds=300
 """OPA's authorizer with a mock server: queries, the cache, errors, sessions and limits.
 
 --with-kafka also checks the expectations about queries and responses on Apache Kafka, and the manual's policy on OPA.
@@ -15,14 +16,15 @@ from typing import Any
 from harness import share_member
 from harness.broker_process import Broker, muir_program
 from harness.cluster.cluster import Cluster
+from harness.commands import must_muir
 from harness.paths import ROOT
 from harness.polling import eventually
 from harness.raw_connection import accepts_connections
 from harness.schema_client import Client, errors_in
 from harness.security.certificates import PASSWORD, Authority
 from harness.security.raw_login import log_in
-from plugins.authorizers.actions import (ACTIONS, KINDS, SMALL_CLUSTER, WITH_KAFKA, AuthorizerTest, FetchSession, create_topic,
-                                         is_denied, may, run_tests, send)
+from plugins.authorizers.actions import (ACTIONS, KINDS, SMALL_CLUSTER, WITH_KAFKA, AuthorizerTest, FetchSession, create_topic, is_denied,
+                                         may, run_tests, send)
 from plugins.authorizers.opa_servers import NOT_LOADED, Input, Outcome, mock_opa, opa_settings, real_opa
 from plugins.authorizers.plugin_jars import OPA_JARS, with_plugin
 
@@ -235,8 +237,7 @@ class OpaTest(AuthorizerTest):
     def test_opa_decides_about_operators_but_not_inside_tenants(self) -> None:
         settings = {**SMALL_CLUSTER, **opa_settings(self.url), "muir.tenants.listeners": "ACME"}
         with Broker(self.new_folder(), "muir", settings, listeners={"ACME": "PLAINTEXT"}) as broker:
-            subprocess.run([muir_program(), "tenant", "create", "acme", "-b", broker.address, "--set", "listeners=ACME"],
-                           check=True, stdout=subprocess.DEVNULL)
+            must_muir("tenant", "create", "acme", "-b", broker.address, "--set", "listeners=ACME")
             create_topic(self.connect(broker.addresses["ACME"]), "orders")
             self.assertEqual({query["requestContext"]["listenerName"] for query in self.queries}, {"PLAINTEXT"})
         self.assertNotIn(NOT_LOADED, broker.log.read_text())

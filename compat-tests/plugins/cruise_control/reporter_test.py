@@ -1,3 +1,4 @@
+# test compat/plugins/cruise-control tier=deep seconds=400
 """Cruise Control's metrics reporter: its topic and its records.  Also the warning for other reporters.
 
 The real reporter is not on Maven Central.  With --with-kafka and its --class-path, Apache Kafka has to meet the same

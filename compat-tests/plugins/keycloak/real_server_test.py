@@ -11,7 +11,7 @@ import unittest.mock
 from typing import Any
 
 from harness.broker_process import Broker
-from harness.disk.marked_records import muir
+from harness.commands import try_muir
 from harness.polling import eventually, last_result
 from harness.proxy_process import Proxy
 from harness.raw_connection import RawConnection
@@ -163,7 +163,7 @@ class RealServer(AuthorizerTest):
             if name != "bob":
                 keys["sasl.oauthbearer.ssl.truststore.certificates"] = self.keycloak.authority.pem()
             words = (f"--set={key}={value}" for key, value in keys.items())
-            muir("tenant", "create", name, "-b", broker.address, *words).check_returncode()
+            try_muir("tenant", "create", name, "-b", broker.address, *words).check_returncode()
             settings |= {f"muir.tenant.{name}.{key}": value for key, value in (keys | {"secret": name * 8}).items()}
         proxy = self.enterContext(Proxy(self.new_folder(), broker.address, settings | {"muir.proxy.node.ids": "1"}, listeners))
         for _ in range(2):

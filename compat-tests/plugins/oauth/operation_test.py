@@ -1,16 +1,16 @@
 #!/usr/bin/env python3
+# test compat/plugins/oauth-operation tier=deep seconds=300
 """Strimzi's OAuth handlers in Muir: wrong options, new keys, servers that fail, limits, tenants and the proxy."""
 
 import os
 import pathlib
 import select
 import socket
-import subprocess
 import tempfile
 import unittest
 from typing import Any
 
-from harness.broker_process import muir_program
+from harness.commands import must_muir
 from harness.polling import eventually, last_result
 from harness.proxy_process import Proxy
 from harness.raw_connection import RawConnection
@@ -18,8 +18,8 @@ from harness.schema_client import Client, call_once, request_frame
 from harness.security.authorization_server import AuthorizationServer
 from harness.security.logins import OAUTH_MODULE
 from harness.security.raw_login import SASL_AUTHENTICATION_FAILED, plain
-from plugins.oauth.handler_broker import (BEARER_HANDLER, PLAIN_HANDLER, REJECTED, SECONDS_MAX, UNAVAILABLE, HandlerBroker, Options,
-                                          bearer, by_introspection, by_keys, choose_mechanism, handler_settings, log_in)
+from plugins.oauth.handler_broker import (BEARER_HANDLER, PLAIN_HANDLER, REJECTED, SECONDS_MAX, UNAVAILABLE, HandlerBroker, Options, bearer,
+                                          by_introspection, by_keys, choose_mechanism, handler_settings, log_in)
 
 THREADS, LOGINS_PER_HOST_MAX = 16, 256
 PATIENT: Options = {"read.timeout.seconds": "3600"}
@@ -59,10 +59,6 @@ class Handlers(unittest.TestCase):
         choose_mechanism(connection, message)
         connection.send(request_frame("SaslAuthenticate", 1, auth_bytes=message))
         return connection
-
-    def muir(self, *arguments: str) -> None:
-        done = subprocess.run([muir_program(), *arguments], capture_output=True, text=True, timeout=SECONDS_MAX, check=False)
-        self.assertEqual(done.returncode, 0, done.stderr)
 
     def assert_stops_start(self, text: str, options: Options, **more: Any) -> None:
         with self.subTest(text), self.assertRaisesRegex(RuntimeError, text):
@@ -154,7 +150,7 @@ class Handlers(unittest.TestCase):
         connection = self.connect(broker.addresses["A"])
         self.assertEqual(log_in(connection, self.alice)[0], 0)
         keys = self.server.routes.pop("/jwks")
-        self.muir("upgrade", "--pid", broker.pid_file.read_text())
+        must_muir("upgrade", "--pid", broker.pid_file.read_text())
         self.assertIsNone(connection.receive())
         self.assertEqual(broker.verdict("A", self.alice), UNAVAILABLE)
         self.server.routes["/jwks"] = keys
@@ -206,7 +202,7 @@ class Handlers(unittest.TestCase):
 
     def test_the_principal_chooses_a_tenant(self) -> None:
         broker = self.start({"A": self.keys}, keys={"muir.tenants.listeners": "A"})
-        self.muir("tenant", "create", "acme", "--set", "principals=User:alice", "-b", broker.address)
+        must_muir("tenant", "create", "acme", "--set", "principals=User:alice", "-b", broker.address)
         self.server.add_client("app", "s", self.server.jwt())
         eventually("alice is admitted", lambda: self.error_of(broker.addresses["A"], self.alice) == 0)
         eventually("her client is admitted", lambda: self.error_of(broker.addresses["A"], plain("app", "s")) == 0)

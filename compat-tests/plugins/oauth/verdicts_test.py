@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/plugins/oauth-verdicts tier=deep seconds=300
 """Plays the table of logins to Muir, and with --with-kafka also to Apache Kafka with Strimzi's OAuth library."""
 
 import argparse

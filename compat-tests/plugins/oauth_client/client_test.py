@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/plugins/oauth-client tier=deep seconds=400
 """OAUTHBEARER as a client: in commands, between nodes, and from a proxy.
 
 With --with-kafka, Kafka's own tool gets the same client files, and one node of the cluster is Apache Kafka.
@@ -14,9 +15,10 @@ import threading
 import time
 import unittest
 
-from harness.broker_process import Broker, muir_program
+from harness.broker_process import Broker
 from harness.cluster.cluster import Cluster
-from harness.cluster.kept_records import KeptRecords, muir
+from harness.cluster.kept_records import KeptRecords
+from harness.commands import must_muir, try_muir
 from harness.java_jars import jars, java
 from harness.paths import COMPAT, HARNESS
 from harness.polling import eventually
@@ -38,8 +40,7 @@ def prefixed(prefix: str, keys: Keys) -> Keys:
 
 
 def list_topics(address: str, *options: str, variables: Keys | None = None) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([muir_program(), "topic", "list", "-b", address, *options], capture_output=True, text=True, timeout=120,
-                          env=os.environ | (variables or {}), check=False)
+    return try_muir("topic", "list", "-b", address, *options, env=os.environ | (variables or {}))
 
 
 def serves(proxy: Proxy) -> bool:
@@ -136,9 +137,9 @@ class Tokens(unittest.TestCase):
         self.server.routes["/token"] = lambda request: (503, {}) if self.server.count("/token") <= 6 else self.grant(request)
         with cluster:
             options = self.client_options(kafka_login(f"file:{self.folder}/token"))
-            eventually("three brokers", lambda: all(str(node.port) in muir("cluster", "describe", "-b", cluster.bootstrap, *options)
+            eventually("three brokers", lambda: all(str(node.port) in must_muir("cluster", "describe", "-b", cluster.bootstrap, *options)
                                                     for node in cluster.nodes))
-            muir("topic", "create", "orders", "--partitions", "6", "-b", cluster.bootstrap, *options)
+            must_muir("topic", "create", "orders", "--partitions", "6", "-b", cluster.bootstrap, *options)
             records = KeptRecords(cluster, "orders", options)
             records.write()
             expiry = time.time() + self.lifetime + 1
@@ -151,7 +152,7 @@ class Tokens(unittest.TestCase):
         self.hang()
         proxy.reload(proxy.settings | {"muir.proxy.upstream.response.timeout.ms": 60000})
         for _ in range(30):
-            muir("topic", "list", "-b", proxy.address)
+            must_muir("topic", "list", "-b", proxy.address)
         self.assertEqual(self.server.count("/token"), 1)
 
     def test_a_proxy_serves_and_stops_while_a_renewal_hangs(self) -> None:
@@ -161,7 +162,7 @@ class Tokens(unittest.TestCase):
         self.server.routes["/token"] = lambda _: (500, {})
         proxy.wait_for_line(0, "Failed to renew the OAuth token")
         eventually("a renewal hangs", self.hang().is_set)
-        muir("topic", "list", "-b", proxy.address)
+        must_muir("topic", "list", "-b", proxy.address)
 
     def test_a_rejected_token_is_replaced(self) -> None:
         self.audience = "other"

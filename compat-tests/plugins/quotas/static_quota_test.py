@@ -1,3 +1,4 @@
+# test compat/plugins/static-quota tier=deep seconds=400
 """Strimzi's quota callback: which requests are throttled, and which files are refused.
 
 With --with-kafka, Apache Kafka with the real plug-in has to give the verdicts of the same tables.
@@ -26,24 +27,11 @@ from harness.plugin_settings import add_settings, refusal_of, silent_server, wai
 from harness.polling import eventually
 from harness.proxy_process import Proxy, ProxyRefusal
 from harness.record_batch import record_batch
-from harness.schema_client import Client, errors_in
+from harness.schema_client import Client, errors_in, one_batch
 from harness.security.raw_login import log_in
 from harness.tenants.capacity_broker import CapacityBroker
-from plugins.quotas.quota_tables import (
-    BOOTSTRAP,
-    BYTES,
-    EXCLUDED,
-    FALLBACK,
-    INTERVAL,
-    PASSES,
-    RATES,
-    RATIO,
-    STARTS,
-    THROTTLED,
-    VALIDITY,
-    Request,
-    guarded,
-)
+from plugins.quotas.quota_tables import (BOOTSTRAP, BYTES, EXCLUDED, FALLBACK, INTERVAL, PASSES, RATES, RATIO, STARTS, THROTTLED, VALIDITY,
+                                         Request, guarded)
 
 CALLBACK = {"client.quota.callback.class": "io.strimzi.kafka.quotas.StaticQuotaCallback"}
 PREFIX = "client.quota.callback.static."
@@ -62,8 +50,7 @@ def batch(kilobytes: int) -> bytes:
 
 
 def produce(client: Client, kilobytes: int, partition: int = 0) -> int:
-    data = [{"name": "t", "partition_data": [{"index": partition, "records": batch(kilobytes)}]}]
-    return int(client.must("Produce", 8, acks=1, timeout_ms=30000, topic_data=data).throttle_time_ms)
+    return int(client.must("Produce", 8, **one_batch("t", batch(kilobytes), partition, acks=1)).throttle_time_ms)
 
 
 def fill_topic(client: Client) -> None:

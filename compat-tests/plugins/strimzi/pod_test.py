@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/strimzi/pod tier=deep seconds=300
 """The scripts of docker/strimzi with the operator's files, without Kubernetes: probes, the agent and the metrics.
 
 Strimzi's ports are fixed, so the test has a network of its own.
@@ -21,7 +22,7 @@ from harness.kubernetes_api import NAMESPACE, KubernetesApi
 from harness.paths import ROOT
 from harness.polling import SECONDS_MAX, eventually
 from harness.record_batch import record_batch
-from harness.schema_client import Client
+from harness.schema_client import Client, one_batch
 from harness.security.certificates import Authority
 from harness.strimzi_cluster import COMBINED, CONTROLLER, ClusterModel
 
@@ -95,9 +96,8 @@ class PodTest(unittest.TestCase):
                                                     "configs": configs}], timeout_ms=60_000)
 
     def produce(self, timestamp: int) -> int:
-        data = [{"name": "orders", "partition_data": [{"index": 0, "records": record_batch([b"value"], timestamp)}]}]
-        response = self.client().until(lambda response: response.responses[0].partition_responses[0].base_offset >= 0,
-                                       "Produce", 9, acks=-1, timeout_ms=60_000, topic_data=data)
+        response = self.client().until(lambda response: response.responses[0].partition_responses[0].base_offset >= 0, "Produce", 9,
+                                       **one_batch("orders", record_batch([b"value"], timestamp)))
         return int(response.responses[0].partition_responses[0].base_offset)
 
     def test_the_agent_admits_only_certificates_of_the_cluster(self) -> None:

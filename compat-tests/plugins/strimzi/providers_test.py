@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/strimzi/providers tier=deep seconds=300
 """Strimzi's config providers for Kubernetes, against a mock of the API server.
 
 With --with-kafka, Apache Kafka with Strimzi's jar must give the same values.  A value is put into the name of a log directory,

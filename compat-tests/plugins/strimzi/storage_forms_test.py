@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/strimzi/storage-forms tier=deep seconds=300
 """The forms of arguments that kafka-storage takes.  With --with-kafka, Apache Kafka's tool must give the same results."""
 
 import pathlib

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/acl tier=deep seconds=600 cpus=1: {} {build}/trace_player
 """Plays every check of checks.py to Apache Kafka and to Muir, each operation allowed, denied and neither, by ACLs on the
 name, a prefix and everything, and compares the answers: `acl_test.py PLAYER [--only WORDS]`.
 
@@ -9,14 +10,14 @@ They are made while User:ANONYMOUS is a super user; then both brokers start agai
 import argparse
 import concurrent.futures
 import pathlib
-import subprocess
 import sys
 import tempfile
 
 from harness.acl.acl_cases import (CASES_PER_TRACE, SETTINGS, Case, Comparison, administration, all_cases, cases_trace, loading,
                                    verdicts_that_change_nothing)
 from harness.acl.checks import CLUSTER, GROUP, NEWER_GROUPS, OPERATIONS, TOPIC, TRANSACTIONAL_ID
-from harness.broker_process import Broker, muir_program
+from harness.broker_process import Broker
+from harness.commands import try_muir
 from harness.differential.playing import Player, Unplayable
 
 EXPLAINED_EVERY = 5
@@ -33,10 +34,9 @@ def explained_wrongly(address, cases):
     """Cases that `muir acl explain` decides otherwise than they are; it is asked on the running broker."""
     types = {TOPIC: "topic", GROUP: "group", CLUSTER: "cluster", TRANSACTIONAL_ID: "transactional-id"}
     for case in cases:
-        done = subprocess.run(
-            [muir_program(), "acl", "explain", "--bootstrap-server", address, "--principal", "User:ANONYMOUS", "--host",
-             case.host, "--operation", OPERATIONS[case.check.operation], "--resource",
-             f"{types[case.check.type]}:{case.name(case.check.type)}"], capture_output=True, text=True, check=False)
+        done = try_muir("acl", "explain", "--bootstrap-server", address, "--principal", "User:ANONYMOUS", "--host", case.host,
+                        "--operation", OPERATIONS[case.check.operation],
+                        "--resource", f"{types[case.check.type]}:{case.name(case.check.type)}")
         allowed = case.verdict in ("allow", "all")
         word = "ALLOWED" if allowed else "DENIED"
         if done.returncode != (0 if allowed else 1) or not done.stdout.startswith(word):

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/differential tier=deep seconds=400 cpus=1: {} {build}/trace_player
 """Plays the traces to Apache Kafka and to Muir and compares the answers: `differential_test.py PLAYER [--only TRACE ...]`.
 
 Without names all traces are played, and the lists beside them are checked: may-differ.txt, known-differences.txt,

@@ -1,4 +1,6 @@
 #!/usr/bin/env python3
+# test compat/late-requests tier=deep seconds=180: {broker} run --set offsets.topic.num.partitions=2 --set
+#   transaction.state.log.num.partitions=2 -- {}
 """The network delays a request of one transaction until the next transaction of the same producer has begun.
 
 With transaction version 2 (KIP-890) each transaction has its own epoch, and the late request changes nothing.  With version 1

@@ -9,7 +9,7 @@ from harness.polling import last_result
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 from harness.record_reader import HEADER, values_of
-from harness.schema_client import call_once, errors_in
+from harness.schema_client import call_once, errors_in, one_batch
 from harness.schema_messages import APIS, Codec, Fields
 
 GROUP_KEY, TRANSACTION_KEY = 0, 1
@@ -142,8 +142,7 @@ class ScriptedProducer:
     def produce(self, partition: int, value: str) -> Error:
         sequence = self.sequences.get(partition, 0)
         batch = record_batch([value.encode()], int(time.time() * 1000), (self.producer_id, self.epoch, sequence), TRANSACTIONAL)
-        topics = [{"name": self.name, "partition_data": [{"index": partition, "records": batch}]}]
-        error = self._call(Api.Produce, transactional_id=self.name, acks=-1, timeout_ms=WAIT_S * 1000, topic_data=topics)
+        error = self._call(Api.Produce, **one_batch(self.name, batch, partition, timeout_ms=WAIT_S * 1000, transactional_id=self.name))
         if error == Error.NONE:
             self.sequences[partition] = sequence + 1
         return error

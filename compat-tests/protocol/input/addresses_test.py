@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/addresses tier=deep seconds=240
 """What a broker listens on, and what it tells clients to connect to, for each way to write a listener."""
 
 import os

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/bad-input tier=first seconds=120: {broker} run -- {}
 """What the broker at MUIR_BOOTSTRAP does with bytes that no client library would send.
 
 Each expectation is what Apache Kafka does.  After every test a connection that was there all the time is still

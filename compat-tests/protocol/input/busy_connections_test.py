@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/busy-connections tier=deep seconds=180
 """Connections with many requests on their way: answers keep their order, and a stop does not wait for the clients."""
 
 import struct

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/client-settings tier=deep seconds=120
 """`--command-config` takes the client settings of Kafka's tools, in every form that those take."""
 
 import os

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/connection-limits tier=deep seconds=300
 """How many connections there may be, how long they may idle, and how much memory their requests may take."""
 
 import contextlib

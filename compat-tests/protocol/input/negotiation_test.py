@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/negotiation tier=first seconds=60: {broker} run -- {}
 """What the broker at MUIR_BOOTSTRAP offers, and flexible versions seen from close by; as Apache Kafka does it."""
 
 import os

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/protected-keys tier=deep seconds=180
 """Starts the broker with each setting that asks for protection it cannot give yet: it must refuse, and say why.
 
 `muir config --protected` prints them, a key, a tab and a value a line.
@@ -10,6 +11,7 @@ import tempfile
 import unittest
 
 from harness.broker_process import Broker, muir_program
+from harness.commands import must_muir
 
 SECONDS_MAX = 15
 HIDDEN = "[hidden]"
@@ -20,7 +22,7 @@ AT_LEAST = {"authorizer.class.name", "alter.config.policy.class.name",
 
 
 def protected_keys():
-    out = subprocess.run([muir_program(), "config", "--protected"], capture_output=True, text=True, check=True).stdout
+    out = must_muir("config", "--protected")
     return [tuple(line.split("\t", 1)) for line in out.splitlines()]
 
 

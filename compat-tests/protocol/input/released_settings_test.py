@@ -1,24 +1,23 @@
 #!/usr/bin/env python3
+# test compat/released-settings tier=deep seconds=120
 """Flags and configuration keys of released versions still work.
 
 compat-tests/storage/disk/released holds each version's keys with a value.  A later broker starts with all of them, and knows them.
 """
 
 import pathlib
-import subprocess
 import tempfile
 import unittest
 
-from harness.broker_process import Broker, muir_program
+from harness.broker_process import Broker
+from harness.commands import try_muir
 from harness.paths import COMPAT
 
 RELEASED = COMPAT / "storage" / "disk" / "released"
-SECONDS_MAX = 60
 
 
 def run(*arguments: str, folder: str, status: int = 0) -> str:
-    done = subprocess.run([muir_program(), *arguments], cwd=folder, capture_output=True, text=True, timeout=SECONDS_MAX,
-                          stdin=subprocess.DEVNULL, check=False)
+    done = try_muir(*arguments, cwd=folder)
     if done.returncode != status:
         raise AssertionError(f"muir {' '.join(arguments)} ended with {done.returncode}\n{done.stdout}{done.stderr}")
     return done.stdout

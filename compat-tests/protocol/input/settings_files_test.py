@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/settings-files tier=deep seconds=240
 """server.properties and JAAS files as people, editors and templates leave them.
 
 Each is read as Apache Kafka reads it, or refused with one line that names the file and the cause.

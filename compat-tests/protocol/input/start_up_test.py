@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/start-up tier=deep seconds=240
 """How the program starts, refuses to start, and stops.  Apache Kafka does the same where the text is not looked at."""
 
 import fcntl

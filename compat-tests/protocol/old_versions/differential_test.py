@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/old-versions/differential tier=deep seconds=300 cpus=1
 """Sends the versions that Kafka 4.0 has removed to Apache Kafka 3.9 and to Muir, and compares the decoded responses.
 
   differential_test.py [--print] [CASE ...]      --print shows Kafka's responses

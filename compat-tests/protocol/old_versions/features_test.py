@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/old-versions/features tier=deep seconds=300
 """The versions that Kafka 4.0 has removed, together with what only Muir has.  differential_test.py has their edges."""
 
 import contextlib

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/old-versions/operator tier=deep seconds=300
 """What an operator sees of old clients, and what an old deployment's settings and variables do."""
 
 import json
@@ -10,27 +11,24 @@ import unittest
 import urllib.request
 from typing import Any
 
-from harness.broker_process import Broker, muir_program
+from harness.broker_process import Broker
+from harness.commands import try_muir
 from harness.exposition import scrape
 from harness.free_ports import free_ports
 from harness.links import Linked
+from harness.old_versions.records import message
+from harness.old_versions.session import TOPIC, Session, new_topic, produce_request
 from harness.polling import eventually
 from harness.schema_client import errors_in
 from harness.security.raw_login import Scram, authenticate, handshake
 from harness.tenants.hosting import Host
-from harness.old_versions.records import message
-from harness.old_versions.session import TOPIC, Session, new_topic, produce_request
 
 STRICT = {"muir.old.clients.enable": "false"}
 MECHANISM = "SCRAM-SHA-256"
 
 
-def run_muir(*arguments: object, given: str = "") -> "subprocess.CompletedProcess[str]":
-    return subprocess.run([muir_program(), *map(str, arguments)], input=given, capture_output=True, text=True, timeout=180, check=False)
-
-
 def muir_json(*arguments: object) -> Any:
-    return json.loads(run_muir(*arguments, "--output", "json").stdout)
+    return json.loads(try_muir(*arguments, "--output", "json").stdout)
 
 
 def logs_in_with_repeated_nonce(address: str) -> bool:
@@ -129,7 +127,7 @@ class Deployments(OperatorCase):
     def test_records_without_a_timestamp_are_deleted_by_time_only_before_an_old_record(self) -> None:
         with self.broker() as broker, Session(broker.address) as session:
             def delete_old() -> "subprocess.CompletedProcess[str]":
-                return run_muir("topic", "delete-records", "orders", "--before-time", "7d", "--yes", "-b", broker.address,
+                return try_muir("topic", "delete-records", "orders", "--before-time", "7d", "--yes", "-b", broker.address,
                                 "--output", "json")
 
             session.create(new_topic("orders", {"retention.ms": -1}))
@@ -174,7 +172,7 @@ class Deployments(OperatorCase):
         broker.format()
         with broker.file.open("a") as file:
             file.write(f"sasl.enabled.mechanisms=PLAIN\nlog.dirs={broker.directory}/other\n")
-        done = run_muir("format", "--standalone", "-t", "A" * 21 + "g", "-c", broker.file)
+        done = try_muir("format", "--standalone", "-t", "A" * 21 + "g", "-c", broker.file)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("The node would not start in this environment", done.stderr)
         self.assertTrue((broker.directory / "other" / "meta.properties").exists())

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/shards/crossings tier=deep seconds=300: {} {build}/count_locks
 """crossings_test.py LIBRARY: the messages between 64 shards, and the locks that they take, for each kind of request."""
 
 import itertools

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/shards/moves tier=deep seconds=300
 """A connection moves to the shard of its partition, and keeps its order, its login, its quotas and its limits."""
 
 import contextlib
@@ -16,7 +17,7 @@ from harness.kafka_messages import produce, produce_request, produced
 from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.record_reader import read_partition
-from harness.schema_client import Client, call_once
+from harness.schema_client import Client, call_once, one_batch
 from harness.security.certificates import Authority
 from harness.security.raw_login import log_in
 from harness.tenants.belongings import quota
@@ -118,9 +119,8 @@ class Moves(unittest.TestCase):
         connection = self.connect()
         self.move(connection)
         operator.must("AlterClientQuotas", entries=[quota("client-id", "raw", 1)])
-        topics = [{"name": TOPIC, "partition_data": [{"index": 0, "records": batch_of()}]}]
         eventually("the client is throttled",
-                   lambda: call_once(connection, "Produce", 9, acks=1, timeout_ms=30000, topic_data=topics).throttle_time_ms > 0)
+                   lambda: call_once(connection, "Produce", 9, **one_batch(TOPIC, batch_of(), acks=1)).throttle_time_ms > 0)
 
     def test_a_connection_keeps_its_tenant_and_is_counted_once(self) -> None:
         self.prepare()

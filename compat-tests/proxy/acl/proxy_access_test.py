@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/proxy-access tier=deep seconds=300: {} {build}/trace_player
 """Checks what a proxy does differently from a broker to enforce ACLs and tenants: `proxy_access_test.py PLAYER`.
 
 The upstream broker is of the kind BROKER_KIND.  The tests of share, streams and KIP-848 groups need Apache Kafka.

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/proxy-acl-matrix tier=deep seconds=600 cpus=1: {} {build}/trace_player
 """Plays the cases of compat-tests/harness/acl to a broker that has their ACLs, and to a proxy that has them, in front of a broker
 without an authorizer.  Compares the responses.
 

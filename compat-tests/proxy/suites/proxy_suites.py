@@ -1,4 +1,8 @@
 #!/usr/bin/env python3
+# test compat/proxy-suites/proxy tier=deep seconds=300: {} --every-version-test {build}/every_version_test --suite every-version --suite
+#   timestamps --suite topic-ids muir-1 muir-3
+# test compat/proxy-suites/tenant tier=deep seconds=300: {} --every-version-test {build}/every_version_test --suite every-version --suite
+#   timestamps --suite topic-ids tenant-1 tenant-3
 """./dev suites proxy [ROW ...]: stock clients through the proxy, and inside a tenant of the broker.
 
   muir-1 muir-3 kafka-1 kafka-3   the suites of compat-tests/clients through the proxy, in front of one node or three

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/attacks tier=deep seconds=600 cpus=1
 """attacks.py [--full] [ATTACK ...]: attacks a broker that may have 256 MiB of memory, by processes that may have half a
 core, and looks at what a client notices who does nothing wrong.
 

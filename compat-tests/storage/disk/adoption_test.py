@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/adoption tier=rare seconds=400 cpus=1: {} 3.9
 """Directories of earlier releases of Apache Kafka, taken over by the broker under test.
 
   adoption_test.py [RELEASE...]     those of compat-tests/harness/releases, and the current one; all without one

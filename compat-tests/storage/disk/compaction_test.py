@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/compaction tier=deep seconds=300 cpus=1
 """The broker under test and Apache Kafka clean the same compacted log, and leave the same.
 
 One directory is filled with keyed records, tombstones and batches of idempotent producers, and copied.  Each of the two

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/directory-swap/groups tier=deep seconds=400 cpus=1
 """The broker under test and Apache Kafka take turns on one directory with live consumer, share and streams groups.
 
 The next broker must describe every group as the last one did, and accept every member at its epoch.  A stable group

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/directory-swap/moved tier=deep seconds=240 cpus=1
 """Muir and Apache Kafka take turns on three log directories, and each moves partitions that the other has moved."""
 
 import pathlib

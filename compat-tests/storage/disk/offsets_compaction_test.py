@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/offsets-compaction tier=deep seconds=240 cpus=1
 """The broker under test compacts __consumer_offsets, with settings of its cleaner that are changed while it runs.
 
 Groups commit many times over, are deleted, and have offsets that expire.  What a consumer group is told must be the same

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/old-formats tier=deep seconds=300 cpus=1
 """Segments of message formats 0 and 1, in the hands of the broker under test and of Apache Kafka.
 
 Kafka's own classes write them into the directory of a stopped broker.  On copies of it both brokers must serve the same:

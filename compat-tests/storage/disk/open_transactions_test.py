@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/directory-swap/transactions tier=deep seconds=400 cpus=1
 """The broker under test and Apache Kafka take turns on one directory, and each ends the transactions that the other began.
 
 The Java producers keep running (muir.compat.TransactionTurns).  A turn leaves transactional ids that are empty, complete,

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/refusals tier=deep seconds=180
 """Directories that a broker must not start on: it says in one line why, and leaves every file as it was.
 
 With BROKER_KIND=kafka the same directories go to Apache Kafka, which refuses each of them too, in its own words.

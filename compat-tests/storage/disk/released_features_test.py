@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/released-features tier=deep seconds=300
 """The directories of a release with tiered topics, a link and rotated keys open whole, and each feature continues."""
 
 import json

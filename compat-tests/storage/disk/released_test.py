@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/released-directories tier=first seconds=300 cpus=1
 """Data directories that released versions wrote open whole: topics, records of every codec, a compacted topic, group
 offsets, ACLs, SCRAM users, quotas, and two log directories.
 

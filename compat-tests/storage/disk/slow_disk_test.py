@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/slow-disk tier=deep seconds=240
 """A disk that is slow holds up whoever waits for it and nobody else: strace delays the syncs of one topic, then the reads of
 records that have left the page cache, and other connections are answered meanwhile.  One data shard: they share its thread."""
 

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/directory-swap tier=deep seconds=400 cpus=1
 """The broker under test and Apache Kafka take turns on one directory.
 
 Whoever starts must serve exactly what the one before served: topics, their ids and configurations, and every record

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/transactions-on-disk tier=deep seconds=400 cpus=1
 """Transactions that Apache Kafka wrote, in the hands of the broker under test.
 
 Apache Kafka writes transactions that commit, abort and stay open, over several segments.  Started on a copy of its

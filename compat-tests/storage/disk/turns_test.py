@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/directory-swap/turns tier=rare seconds=400 cpus=1
 """turns_test.py [TURNS [RECORDS]]: the broker under test and Apache Kafka take turns on two log directories, ten times.
 
 In every turn the broker must first serve what the model says; then it is given more of everything: records of every

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/many-partitions tier=deep seconds=300
 """Many partitions on few descriptors: created, written, read, restarted cleanly and after kill -9, deleted.
 
   many_partitions_test.py [PARTITIONS [DESCRIPTORS]]      2000 and 512 if not said; 10000 4096 is the long form

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/memory-peaks tier=deep seconds=400
 """A broker's memory follows its present work: the formula, many clients that list all topics, and producers that expire."""
 
 import contextlib

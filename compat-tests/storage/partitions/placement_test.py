@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/placement tier=deep seconds=400
 """A partition keeps its records when muir.shards.placement moves it, and the log says which entries apply."""
 
 import contextlib

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tiering/both-ways tier=deep seconds=600 cpus=1: {} CompressedAndEncrypted.test_mixed_cluster
 """Muir and Apache Kafka 4.3 with Aiven's plug-in share a store and its metadata.  Each class has one format of the objects."""
 
 import json

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tiering/commands tier=deep seconds=600
 """`muir tiered check`, and tiered topics in `topic describe`, `doctor` and the HTTP API."""
 
 import concurrent.futures
@@ -7,12 +8,12 @@ import threading
 import unittest
 from typing import Any
 
+from harness.commands import try_muir
 from harness.console_node import Console
-from harness.disk.marked_records import muir
 from harness.polling import eventually
 from harness.s3_mock import METHODS, S3Mock
-from harness.tiering import LATEST_TIERED, SEGMENT_BYTES, Transaction
 from harness.tiered_case import KEEPS_LOCAL, TieredCase
+from harness.tiering import LATEST_TIERED, SEGMENT_BYTES, Transaction
 
 
 class Commands(TieredCase):
@@ -23,7 +24,7 @@ class Commands(TieredCase):
         self.check = ["tiered", "check", *(f"--override={key}={value}" for key, value in self.store.settings("one/").items())]
 
     def text(self, *arguments: str, status: int | None = 0) -> str:
-        done = muir(*arguments, "-b", self.broker.address)
+        done = try_muir(*arguments, "-b", self.broker.address)
         self.assertIn(status, (None, done.returncode), done.stdout + done.stderr)
         return done.stdout or done.stderr
 

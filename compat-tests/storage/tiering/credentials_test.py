@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tiering/credentials tier=deep seconds=600
 """Each source of credentials for S3, Google and Azure, against mocks on the loopback interface."""
 
 import base64

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tiering/drill tier=deep seconds=600: {} OnMock
 """The drill of the manual changes nothing in production's store, and a real restore brings a tenant back."""
 
 import concurrent.futures
@@ -12,7 +13,8 @@ import unittest
 
 from harness import private_machine
 from harness.broker_process import Broker, muir_program
-from harness.disk.marked_records import kcat, key_settings, muir, new_key
+from harness.commands import try_muir
+from harness.disk.marked_records import kcat, key_settings, new_key
 from harness.object_stores import MinIo
 from harness.paths import ROOT
 from harness.polling import eventually
@@ -74,7 +76,7 @@ class OnMock(RestoreCase):
             return str(kcat(host.addresses["LOGIN"], *options)).split()
 
         def run(*words: str) -> str:
-            done = muir(*words, "-b", host.broker.address)
+            done = try_muir(*words, "-b", host.broker.address)
             self.assertEqual(done.returncode, 0, done.stderr)
             return str(done.stdout)
 

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tiering/elections tier=deep seconds=600
 """Tiered partitions whose leaders and replicas change.  The rules are those of ADR 129."""
 
 import itertools

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tiering/memory tier=deep seconds=600 cpus=1: {} Short
 """The broker's memory with many readers, with a large upload, and with many remote segments.  Each test prints its figure."""
 
 import concurrent.futures

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tiering/one-node tier=first seconds=600
 """Retention, quotas, readers and local files of tiered topics, on one node with the file store."""
 
 import subprocess

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tiering/outages tier=deep seconds=600
 """One node whose S3 fails or hangs.  The rules are those of ADR 129."""
 
 import unittest

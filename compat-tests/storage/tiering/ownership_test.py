@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tiering/ownership tier=deep seconds=600: {} Owners Metadata Starts FullDisk
 """A cluster changes only its own objects in its own store, and takes nothing that is missing for expired."""
 
 import re
@@ -10,7 +11,7 @@ import unittest
 from harness import private_machine, tiering
 from harness.broker_process import Broker
 from harness.cluster.cluster import Cluster
-from harness.disk.marked_records import muir
+from harness.commands import try_muir
 from harness.free_ports import free_ports
 from harness.kafka_messages import produce
 from harness.live_files import file_contents, file_sizes
@@ -25,7 +26,7 @@ from storage.tiering.restore_case import RestoreCase, run_tiered
 
 
 def wait_for_trouble(node: Broker, pattern: str) -> None:
-    eventually(f"health shows {pattern}", lambda: re.search(pattern, muir("cluster", "health", "-b", node.address, "-o", "json").stdout),
+    eventually(f"health has {pattern}", lambda: re.search(pattern, try_muir("cluster", "health", "-b", node.address, "-o", "json").stdout),
                pause=0.5)
 
 

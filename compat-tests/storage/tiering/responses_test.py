@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tiering/responses tier=deep seconds=300
 """Compares the responses to Fetch and ListOffsets on tiered topics with those of Apache Kafka with LocalTieredStorage.
 
   responses_test.py                 compares Muir with kafka-responses.txt

@@ -4,12 +4,12 @@ import shutil
 import subprocess
 
 from harness.broker_process import Broker
-from harness.disk.marked_records import muir
+from harness.commands import try_muir
 from harness.tiered_case import TieredCase
 
 
 def run_tiered(verb: str, node: Broker, *options: str) -> subprocess.CompletedProcess[str]:
-    return muir("tiered", verb, str(node.file), *(f"--override={key}={value}" for key, value in node.settings.items()), *options)
+    return try_muir("tiered", verb, str(node.file), *(f"--override={key}={value}" for key, value in node.settings.items()), *options)
 
 
 class RestoreCase(TieredCase):

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tiering/restore tier=deep seconds=600: {} Clusters OneNode
 """`muir tiered restore` brings the topics of a lost cluster back from the store."""
 
 import shutil
@@ -8,11 +9,12 @@ import unittest
 from harness import tiering
 from harness.broker_process import Broker
 from harness.cluster.cluster import Cluster
-from harness.disk.marked_records import TENANT, TOPIC, create_tenant, key_settings, muir, new_key, tenant_listener
+from harness.commands import try_muir
+from harness.disk.marked_records import TENANT, TOPIC, create_tenant, key_settings, new_key, tenant_listener
 from harness.polling import eventually
 from harness.s3_mock import S3Mock
-from harness.tiering import EARLIEST_LOCAL, LATEST, LATEST_TIERED, Topic, Transaction, objects_in, value_at
 from harness.tiered_case import KEEPS_LOCAL, UNCLEAN, let_tasks_run
+from harness.tiering import EARLIEST_LOCAL, LATEST, LATEST_TIERED, Topic, Transaction, objects_in, value_at
 from storage.tiering.restore_case import RestoreCase, run_tiered
 
 QUICK = {"broker.heartbeat.interval.ms": "100", "replica.fetch.backoff.ms": "50"}
@@ -145,7 +147,7 @@ class OneNode(RestoreCase):
                 self.take_over(node)
                 self.topic().verify(60, 100)
                 let_tasks_run()
-                self.assertNotIn("other", muir("topic", "list", "-b", node.address).stdout)
+                self.assertNotIn("other", try_muir("topic", "list", "-b", node.address).stdout)
         self.assertEqual(objects_in(self.root), objects)
 
     def test_an_encrypted_tenant_gets_its_topic_back(self) -> None:
@@ -163,7 +165,7 @@ class OneNode(RestoreCase):
         rotated = new_key(self.folder / "rotated")
         with key.open("a") as lines:
             lines.write(rotated.read_text())
-        eventually("the key is rotated", lambda: "=line 2" in muir("tenant", "describe", TENANT, "-b", node.address).stdout, pause=0.1)
+        eventually("the key is rotated", lambda: "=line 2" in try_muir("tenant", "describe", TENANT, "-b", node.address).stdout, pause=0.1)
         rotated.replace(key)
 
         node = self.replace_by_one_node(keys)
@@ -175,13 +177,13 @@ class OneNode(RestoreCase):
         node.settings["muir.tenants.adopting"] = TENANT
         node.start()
         self.assertEqual(create_tenant(node.address, TENANT, "encryption=true", "listeners=TENANT").stderr, "")
-        eventually("the tenant is admitted", lambda: "orders" in muir("topic", "list", "-b", address).stdout)
+        eventually("the tenant is admitted", lambda: "orders" in try_muir("topic", "list", "-b", address).stdout)
         orders = Topic(address, "orders")
         self.addCleanup(orders.close)
         self.assertEqual(list(orders.read(is_committed=True)), [*range(35)])
         orders.fill(1)
         self.assertEqual(orders.read(is_committed=True), {offset: value_at(offset) for offset in [*range(35), *range(41, 61)]})
-        self.assertIn('"remote_bytes":null', muir("topic", "describe", "orders", "-b", address, "-o", "json").stdout)
+        self.assertIn('"remote_bytes":null', try_muir("topic", "describe", "orders", "-b", address, "-o", "json").stdout)
 
     def listener_of_tenants(self, node: Broker) -> tuple[str, dict[str, str]]:
         controller = node.file.read_text().split("CONTROLLER://")[1].split()[0].split(",")[0]
@@ -199,7 +201,7 @@ class FromKafka(RestoreCase):
         self.assertIn("segments 3, missing or damaged 0, orphaned objects 0",
                       run_tiered("check", kafka, "-b", kafka.address, "--read-records").stdout)
         self.assertIn(f'"remote_bytes":{3 * tiering.SEGMENT_BYTES},"upload_lag_bytes":{tiering.SEGMENT_BYTES}',
-                      muir("topic", "describe", "events", "-b", kafka.address, "-o", "json").stdout)
+                      try_muir("topic", "describe", "events", "-b", kafka.address, "-o", "json").stdout)
         node = self.replace_by_one_node(stored)
         self.restore(node)
         node.start()

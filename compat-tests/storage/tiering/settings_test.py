@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tiering/settings tier=deep seconds=600
 """The settings of tiered storage.  With BROKER_KIND=kafka, the class Validation runs against Apache Kafka."""
 
 import unittest

@@ -4,23 +4,22 @@ import json
 import os
 import pathlib
 import random
-import subprocess
 import time
 from collections.abc import Callable, Mapping
 
 from harness import tiering
-from harness.broker_process import NO_CLOUD, Broker, muir_program
+from harness.broker_process import NO_CLOUD, Broker
+from harness.commands import try_muir
 from harness.polling import eventually
 from harness.record_batch import record_batch
 from harness.s3_mock import PART_BYTES_MIN
-from harness.tiering import EARLIEST_LOCAL, Topic
 from harness.tiered_case import TieredCase
+from harness.tiering import EARLIEST_LOCAL, Topic
 
 STORAGE = "rsm.config.storage."
 SECRET_MARK = "-secret"  # Each secret of the tests has it.
 ODD_PREFIX = "a b+c=d/"
 SMALL_PARTS = {f"{STORAGE}s3.multipart.upload.part.size": str(PART_BYTES_MIN), f"{STORAGE}azure.upload.block.size": str(PART_BYTES_MIN)}
-SECONDS_MAX = 120
 
 
 def without_keys(store: dict[str, str]) -> dict[str, str]:
@@ -66,8 +65,7 @@ class StoreCase(TieredCase):
         return self.node
 
     def muir(self, *arguments: str, status: int = 0) -> str:
-        done = subprocess.run([muir_program(), *arguments], env=self.node.environment, capture_output=True, text=True,
-                              timeout=SECONDS_MAX, check=False)
+        done = try_muir(*arguments, env=self.node.environment)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         self.assertNotIn(SECRET_MARK, done.stdout + done.stderr)
         return done.stderr if status == 1 else done.stdout

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tiering/stores tier=deep seconds=600: {} S3 DiskCache
 """The client of S3 against a mock.  The class Stalls waits for the real time limits."""
 
 import contextlib

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenants/api-audit tier=deep seconds=400
 """The audit log of a broker and of a proxy says who has changed something, and which of the staff has read a tenant's records."""
 
 import contextlib
@@ -9,7 +10,7 @@ import unittest
 from typing import Any
 
 from harness.cluster.cluster import Cluster
-from harness.cluster.kept_records import muir
+from harness.commands import must_muir
 from harness.console_node import WRITABLE, Console
 from harness.polling import SECONDS_MAX, eventually
 from harness.proxy_process import Proxy
@@ -142,7 +143,7 @@ class Audit(unittest.TestCase):
         ada.must("POST", "tenants/acme/acls", rule("any", "dan"))
         ada.must("PUT", "tenants/brief", {"settings": {"max.topics": 3}})
         self.client(host.broker.address).call("IncrementalAlterConfigs", resources=settings_of(BROKER, "", "log.retention.ms", "987654321"))
-        muir("connection", "close", "--tenant", "acme", "--user", "dan", "-b", host.broker.address)
+        must_muir("connection", "close", "--tenant", "acme", "--user", "dan", "-b", host.broker.address)
         host.tenant("delete", "brief", "--yes")
         by_ada = {"console_user": "ada", "console_host": "127.0.0.3", "via": "console"}
         of_staff = [{"request": "DELETE_TOPICS", "name": "clicked", "tenant": "acme", "staff": "true", **by_ada},

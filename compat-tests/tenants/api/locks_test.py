@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenants/api-locks tier=deep seconds=400
 """The console, the API and the metrics demand of a tenant's user what the tenant's Kafka listener demands."""
 
 import base64
@@ -18,7 +19,7 @@ from harness.console_node import WRITABLE, Console
 from harness.polling import SECONDS_MAX, eventually
 from harness.proxy_process import Proxy
 from harness.record_batch import record_batch
-from harness.schema_client import Client
+from harness.schema_client import Client, one_batch
 from harness.security.certificates import Authority
 from harness.security.raw_login import handshake, log_in
 from harness.tenants.belongings import NOW_MS, topic
@@ -195,8 +196,7 @@ class Locks(unittest.TestCase):
         for name in removals:
             self.add_tenant(name)
             kafka.must("CreateTopics", topics=[topic(f"{name}__t")])
-            kafka.must("Produce", 12, acks=-1, timeout_ms=60_000,
-                       topic_data=[{"name": f"{name}__t", "partition_data": [{"records": records}]}])
+            kafka.must("Produce", 12, **one_batch(f"{name}__t", records))
         eventually("the staff is known", lambda: DescribedClient(self.operator.address, "stays", "p").status("/") == 200)
         readers = {name: (f"al@{name}", PASSWORD, "t") for name in removals}
         readers |= {name: (name, "p", "kept__t") for name in ("left", "lowered", "stays")}

@@ -1,16 +1,16 @@
 #!/usr/bin/env python3
+# test compat/tenants/api-operator tier=deep seconds=400
 """The operator manages tenants by HTTP and by `muir tenant`."""
 
 import concurrent.futures
 import json
 import os
 import re
-import subprocess
 import unittest
 from typing import Any
 
-from harness.broker_process import muir_program
-from harness.console_node import SECONDS_MAX, WRITABLE, ConsoleNode
+from harness.commands import try_muir
+from harness.console_node import WRITABLE, ConsoleNode
 from harness.paths import ROOT
 from harness.polling import eventually
 from harness.security.certificate_maker import CertificateMaker
@@ -43,8 +43,7 @@ class Operator(unittest.TestCase):
         return str(self.node.directory / name)
 
     def command(self, *arguments: str, given: str = "") -> tuple[int, Any]:
-        done = subprocess.run([muir_program(), *arguments, "-b", self.node.broker.address, "--output", "json"], input=given,
-                              capture_output=True, text=True, timeout=SECONDS_MAX, check=False)
+        done = try_muir(*arguments, "-b", self.node.broker.address, "--output", "json", given=given)
         return done.returncode, json.loads(done.stdout)
 
     def test_the_document_has_exactly_the_routes(self) -> None:

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenants/api-self_service tier=deep seconds=400
 """The users of a tenant log in to the admin listener, and get their virtual cluster only."""
 
 import concurrent.futures

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenant-limits tier=deep seconds=300
 """The rate limits of tenants, against clients that do not wait when they are told to.
 
 Rates are checked only from above, against the time that has elapsed, so a slow machine does not fail a test.

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenants/maintenance tier=deep seconds=400
 """What the operator does to a cluster is not held against the limits of a tenant."""
 
 import contextlib

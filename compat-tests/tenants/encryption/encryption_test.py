@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/encryption tier=deep seconds=400
 """Encryption at rest on one broker.  Most tests are the operator, who uses the stored names of an encrypted tenant."""
 
 import pathlib
@@ -11,9 +12,10 @@ import time
 import unittest
 
 from harness.broker_process import Broker
+from harness.commands import try_muir
 from harness.crc32c import crc32c
 from harness.disk import log_dirs
-from harness.disk.marked_records import (MARK, TENANT, TOPIC, create_tenant, files_with_marks, key_settings, marked, muir, new_key, read,
+from harness.disk.marked_records import (MARK, TENANT, TOPIC, create_tenant, files_with_marks, key_settings, marked, new_key, read,
                                          tenant_listener, write)
 from harness.kafka_messages import EARLIEST, create_topic, fetch, offset_at, produce
 from harness.polling import eventually
@@ -64,7 +66,7 @@ class OneBroker(unittest.TestCase):
 
     def shred(self, *options: str) -> subprocess.CompletedProcess[str]:
         overrides = [word for key, value in self.broker.settings.items() for word in ("--override", f"{key}={value}")]
-        return muir("tenant", "shred", TENANT, "--config", str(self.broker.file), *overrides, *options)
+        return try_muir("tenant", "shred", TENANT, "--config", str(self.broker.file), *overrides, *options)
 
 
 class Storage(OneBroker):
@@ -73,7 +75,7 @@ class Storage(OneBroker):
         second = self.broker.directory / "second"
         self.broker.file.write_text(self.broker.file.read_text() + f"log.dirs={self.broker.data},{second}\n")
         cluster_id = (self.broker.data / "meta.properties").read_text().split("cluster.id=")[1].split()[0]
-        self.assertEqual(muir("format", "-g", "-s", "-t", cluster_id, "-c", str(self.broker.file)).returncode, 0)
+        self.assertEqual(try_muir("format", "-g", "-s", "-t", cluster_id, "-c", str(self.broker.file)).returncode, 0)
         address = self.broker.start()
         self.create(TOPIC, {"max.message.bytes": "8000000", "segment.bytes": "4000000"})
         records = [*marked(range(1000)), f"{MARK}:{MARK * 500_000}"]
@@ -206,7 +208,7 @@ class Tenant(OneBroker):
         done = self.shred("--yes")
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(self.fetch_error(), KAFKA_STORAGE_ERROR)
-        done = muir("tenant", "delete", TENANT, "--yes", "-b", self.broker.address)
+        done = try_muir("tenant", "delete", TENANT, "--yes", "-b", self.broker.address)
         self.assertEqual(done.returncode, 0, done.stderr)
         eventually("the segments are removed", lambda: not list(self.broker.data.glob(f"{TENANT}_*")))
 

@@ -7,7 +7,8 @@ import urllib.error
 import urllib.request
 
 from harness.broker_process import Broker
-from harness.disk.marked_records import TENANT, marked, muir, read, write
+from harness.commands import try_muir
+from harness.disk.marked_records import TENANT, marked, read, write
 from harness.polling import eventually
 
 SETTINGS = {"muir.shards": "2", "broker.heartbeat.interval.ms": "200", "muir.tenants.usage.interval.ms": "200",
@@ -32,7 +33,7 @@ class KeyTest(unittest.TestCase):
         self.records: dict[str, list[str]] = {}
 
     def described(self) -> str:
-        return muir("tenant", "describe", self.tenant, "-b", self.address).stdout
+        return try_muir("tenant", "describe", self.tenant, "-b", self.address).stdout
 
     def wait_for(self, text: str) -> None:
         eventually(lambda: f"{text} is in {self.described()}", lambda: text in self.described(), pause=0.2)

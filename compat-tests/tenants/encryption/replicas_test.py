@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/encryption/replicas tier=deep seconds=300: {} Muir
 """replicas_test.py Muir | Kafka: encrypted partitions in a cluster whose third broker cannot encrypt.
 
 That broker is Muir without a key source, or Apache Kafka; then the controller is Apache Kafka too.

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/encryption/rotation tier=deep seconds=400
 """Rotation of keys, the transit engine, and how the operator sees the state of a key."""
 
 import base64
@@ -13,8 +14,9 @@ import unittest
 
 from harness.broker_process import Broker
 from harness.cluster.cluster import Cluster
-from harness.disk.marked_records import (TENANT, TOPIC, create_tenant, create_topic_on, files_with_marks, key_settings, marked, muir,
-                                         new_key, read, tenant_listener, write)
+from harness.commands import try_muir
+from harness.disk.marked_records import (TENANT, TOPIC, create_tenant, create_topic_on, files_with_marks, key_settings, marked, new_key,
+                                         read, tenant_listener, write)
 from harness.free_ports import free_ports
 from harness.kafka_messages import create_topic, fetch, produce
 from harness.polling import eventually
@@ -106,7 +108,7 @@ class OnCluster(KeyTest):
         self.wait_for("the encryption key is not the one")
         self.wait_for_metric(third, "unavailable")
         for command in (("cluster", "health"), ("doctor",)):
-            self.assertIn("the encryption key is not the one", muir(*command, "-b", self.address).stdout)
+            self.assertIn("the encryption key is not the one", try_muir(*command, "-b", self.address).stdout)
         keys[2].unlink()
         self.wait_for("the encryption key is missing")
         for probe in ("/healthz", "/readyz"):
@@ -148,7 +150,7 @@ class WithTransit(KeyTest):
 
     def shred(self) -> subprocess.CompletedProcess[str]:
         overrides = [word for key, value in self.broker.settings.items() for word in ("--override", f"{key}={value}")]
-        return muir("tenant", "shred", self.tenant, "--yes", "--config", str(self.broker.file), *overrides)
+        return try_muir("tenant", "shred", self.tenant, "--yes", "--config", str(self.broker.file), *overrides)
 
     def assert_no_secret_on_disk(self, version: int) -> None:
         words = (self.broker.data / f"muir-keys.{self.tenant}").read_text().split()

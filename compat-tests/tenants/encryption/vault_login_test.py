@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/encryption/vault-login tier=deep seconds=300
 """How a broker gets, renews and replaces its token for Vault.  `./dev suites vault` runs this with the real server."""
 
 import contextlib
@@ -9,7 +10,8 @@ import time
 import unittest
 
 from harness.broker_process import Broker
-from harness.disk.marked_records import create_tenant, create_topic_on, muir
+from harness.commands import try_muir
+from harness.disk.marked_records import create_tenant, create_topic_on
 from harness.free_ports import free_ports
 from harness.kubernetes_api import KubernetesApi
 from harness.polling import eventually
@@ -150,7 +152,7 @@ class Logins(KeyTest):
         broker.format()
         settings = self.server.settings | {PREFIX + key: value for key, value in (self.login_settings("approle") | changes).items()}
         overrides = [word for key, value in settings.items() for word in ("--override", f"{key}={value}")]
-        return str(muir("tenant", "shred", self.tenant, "--yes", "--config", str(broker.file), *overrides).stderr)
+        return str(try_muir("tenant", "shred", self.tenant, "--yes", "--config", str(broker.file), *overrides).stderr)
 
     def test_wrong_settings_name_their_key(self) -> None:
         for changes, error in (({"auth.role": ""}, "needs muir.encryption.transit.auth.role"), ({"auth.path": "approle"}, "below /v1/"),

@@ -3,14 +3,13 @@
 import contextlib
 import pathlib
 import shutil
-import subprocess
 import time
 from collections.abc import Callable, Iterator
 
 from harness import private_machine
-from harness.broker_process import muir_program
 from harness.cluster.cluster import Cluster, Node, kill_all
 from harness.cluster.machines import LOOPBACK
+from harness.commands import must_muir
 from harness.exposition import Metrics, scrape
 from harness.free_ports import free_ports
 from harness.polling import eventually
@@ -89,10 +88,7 @@ class Host(contextlib.ExitStack):
         return ",".join(f"{TENANT}.{DOMAIN}:{self.tenant_ports[node_id]}" for node_id in (1, 2, 3))
 
     def muir(self, *arguments: str, given: str = "") -> str:
-        done = subprocess.run([muir_program(), *arguments, "-b", self.cluster.bootstrap], input=given, capture_output=True, text=True,
-                              timeout=400, check=False)
-        assert done.returncode == 0, f"muir {' '.join(arguments)}: {done.stdout}{done.stderr}"
-        return done.stdout
+        return must_muir(*arguments, "-b", self.cluster.bootstrap, given=given)
 
     def describe(self) -> dict[str, str]:
         return dict(line.split("=", 1) for line in self.muir("tenant", "describe", TENANT).splitlines() if "=" in line)

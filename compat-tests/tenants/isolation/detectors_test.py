@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/isolation/detectors tier=deep seconds=300
 """The isolation tests can fail: on the operator's listener, which hides nothing, each of their checks has findings."""
 
 import pathlib

@@ -1,4 +1,6 @@
 #!/usr/bin/env python3
+# test compat/isolation/generated/broker tier=deep seconds=600: {} broker
+# test compat/isolation/generated/proxy tier=deep seconds=600: {} proxy
 """Sends every request of every version, generated from the schemas, as one tenant while others own the objects."""
 
 import collections

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenants/cluster tier=deep seconds=400
 """Tenants on three brokers whose controller is another node: all brokers agree, also after the loss of one."""
 
 import concurrent.futures

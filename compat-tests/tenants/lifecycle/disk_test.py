@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenants/disk tier=deep seconds=400
 """What the logs of a tenant make a broker hold is counted and limited: files, stored bytes and producers."""
 
 import gzip
@@ -10,7 +11,7 @@ from harness.crc32c import crc32c
 from harness.live_files import file_sizes
 from harness.polling import eventually
 from harness.record_batch import record_batch
-from harness.schema_client import Client
+from harness.schema_client import Client, one_batch
 from harness.tenants.belongings import LONG_MS, NOW_MS, produce, topic
 from harness.tenants.with_broker import WithBroker
 
@@ -20,8 +21,7 @@ LARGE = record_batch([bytes(200_000)], NOW_MS)
 
 
 def append(client: Client, batch: bytes, partition: int = 0, timeout_ms: int = 60_000) -> Any:
-    data = [{"name": "orders", "partition_data": [{"index": partition, "records": batch}]}]
-    return client.call("Produce", 12, acks=-1, timeout_ms=timeout_ms, topic_data=data).responses[0].partition_responses[0]
+    return client.call("Produce", 12, **one_batch("orders", batch, partition, timeout_ms=timeout_ms)).responses[0].partition_responses[0]
 
 
 def gzipped(value: bytes) -> bytes:

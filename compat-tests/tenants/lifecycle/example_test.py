@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenants/example tier=deep seconds=400
 """Runs the example at the beginning of docs/features/tenants.md as it stands, except for its ports."""
 
 import unittest

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenants/one_broker tier=first seconds=400
 """Tenants of one broker are created, limited, suspended and deleted, by `muir tenant` and by the broker's file."""
 
 import stat

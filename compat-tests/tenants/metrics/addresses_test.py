@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenants/addresses tier=deep seconds=400
 """The host names of tenants are shown, and their certificates are checked: docs/features/tenant-security.md."""
 
 import json
@@ -10,6 +11,7 @@ import unittest
 
 from harness.broker_process import muir_program
 from harness.cluster.cluster import BOTH_ROLES, Cluster
+from harness.commands import try_muir
 from harness.exposition import scrape
 from harness.free_ports import free_ports
 from harness.polling import eventually
@@ -99,7 +101,7 @@ class Addresses(unittest.TestCase):
                             ("shared", "the listener's certificate does not name 2-shared.kafka.test, shared.kafka.test"),
                             ("nameless", "server.names needs advertised.host")):
             self.assertIn(words, first.describe(name)["problem"])
-        doctor = subprocess.run([muir_program(), "doctor", "-b", first.broker.address], capture_output=True, text=True, check=False)
+        doctor = try_muir("doctor", "-b", first.broker.address)
         self.assertIn("2-narrow.kafka.test", doctor.stdout)
         described = json.loads(first.tenant("describe", "plain", "-o", "json"))
         self.assertEqual(described["hosts"], ["plain.kafka.test", "1-plain.kafka.test", "2-plain.kafka.test"])

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenants/bills tier=deep seconds=400
 """The usage in a period stays right while tenants and brokers come and go: docs/features/tenant-usage.md.
 
 With MUIR_EARLIER set to a program of the last release, the cluster begins with that and is upgraded.

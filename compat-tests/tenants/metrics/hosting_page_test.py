@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenants/hosting_page tier=deep seconds=400
 """Runs docs/start/hosting.md as it stands, except for its ports and the block that builds Muir and installs packages."""
 
 import re

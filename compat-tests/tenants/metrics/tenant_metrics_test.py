@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenants/tenant_metrics tier=deep seconds=400
 """The metrics of tenants on two brokers and a proxy: what the operator gets, what a tenant gets, and what clients push."""
 
 import base64
@@ -10,7 +11,7 @@ import unittest
 from typing import Any
 
 from harness.cluster.cluster import Cluster
-from harness.cluster.kept_records import muir
+from harness.commands import must_muir
 from harness.exposition import Metrics, get
 from harness.free_ports import free_ports
 from harness.freezing import freeze
@@ -167,7 +168,7 @@ class TenantMetrics(unittest.TestCase):
         host, name = self.hosts[0], "kafka_server_produce_byte_rate"
         host.create("metered", "principals=User:a b*", "server.names=metered.test", "super.users=User:admin;User:a b*")
         host.tenant("alter", "metered", *(f"--user={user}:{PASSWORD}" for user in ("admin", "reader")))
-        muir("user", "set", "a b*", "-b", host.broker.address, given=f"{PASSWORD}\n")
+        must_muir("user", "set", "a b*", "-b", host.broker.address, given=f"{PASSWORD}\n")
         client = host.client("LOGIN")
         self.addCleanup(client.close)
         self.assertEqual(log_in(client.connection, "SCRAM-SHA-256", "a b*", PASSWORD)[0], 0)

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenant-work tier=deep seconds=300
 """The work that a tenant causes is scheduled, limited and billed for that tenant.
 
 The tests compare the order of responses and CPU times, so a slow machine does not fail them.

@@ -4,13 +4,12 @@ import contextlib
 import json
 import pathlib
 import ssl
-import subprocess
 import threading
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from harness.broker_process import muir_program
 from harness.cluster.cluster import Cluster, Node
+from harness.commands import must_muir
 from harness.console_node import WRITABLE, Console
 from harness.free_ports import free_ports
 from harness.polling import SECONDS_MAX, eventually, last_result
@@ -32,18 +31,8 @@ ANONYMOUS_TLS = tls_of()
 Changes = Mapping[str, str | None]
 
 
-def run_muir(*arguments: str, given: str = "") -> "subprocess.CompletedProcess[str]":
-    return subprocess.run([muir_program(), *arguments], input=given, capture_output=True, text=True, timeout=SECONDS_MAX, check=False)
-
-
-def muir(*arguments: str, given: str = "") -> str:
-    done = run_muir(*arguments, given=given)
-    assert done.returncode == 0, f"muir {' '.join(arguments[:3])}: {done.stderr}"
-    return done.stdout
-
-
 def muir_json(*arguments: str) -> Any:
-    return json.loads(muir(*arguments, "--output", "json"))
+    return json.loads(must_muir(*arguments, "--output", "json"))
 
 
 def replace_file(file: pathlib.Path, text: str) -> None:

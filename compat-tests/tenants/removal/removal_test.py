@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenant-removal tier=deep seconds=300
 """The end of access beyond the table: logins in progress, races, revocation lists, the cluster's own credentials, and the
 list of connections."""
 
@@ -15,6 +16,7 @@ import unittest
 from collections.abc import Callable
 
 from harness.broker_process import muir_program
+from harness.commands import must_muir, try_muir
 from harness.paths import ROOT
 from harness.polling import SECONDS_MAX, eventually, last_result
 from harness.proxy_process import Proxy, ProxyRefusal
@@ -25,7 +27,7 @@ from harness.security.raw_login import SASL_AUTHENTICATION_FAILED, Scram, authen
 from harness.security.revocation_list import revocation_list
 from harness.tenants.belongings import join, scram_user
 from harness.tenants.described_client import DescribedClient, rule
-from tenants.removal.hosting_site import PASSWORD, SHA_256, SHA_512, Site, has_ended, muir, muir_json, replace_file, run_muir
+from tenants.removal.hosting_site import PASSWORD, SHA_256, SHA_512, Site, has_ended, muir_json, replace_file
 from tenants.security.secured_servers import Peer, tls_of
 
 NODES = ("second", "proxy")
@@ -140,9 +142,9 @@ class Removal(unittest.TestCase):
         site.create("own")
         for mechanism in (SHA_256, SHA_512, "PLAIN"):
             site.api.must("PUT", "tenants/own/users/alice", {"password": PASSWORD})
-            muir("user", "set", "alice", *site.as_user("own", "alice", mechanism), given="second-secret\n")
+            must_muir("user", "set", "alice", *site.as_user("own", "alice", mechanism), given="second-secret\n")
             self.assert_served(*(site.by_password("first", "own", "alice", one, "second-secret") for one in (SHA_256, SHA_512)))
-            muir("user", "delete", "alice", *site.as_user("own", "alice", mechanism, "second-secret"))
+            must_muir("user", "delete", "alice", *site.as_user("own", "alice", mechanism, "second-secret"))
             self.assertEqual([one["name"] for one in site.api.get("tenants/own/users")["users"]], ["bob"])
         console = DescribedClient(site.api.address, "bob@own", PASSWORD)
         console.must("PUT", "users/bob", {"password": "second-secret"})
@@ -167,13 +169,13 @@ class Removal(unittest.TestCase):
                               for block in re.findall(r"```sh\n(.*?)```", page.split("\n## ")[0], re.S))
 
         def shell(commands: str) -> str:
-            return subprocess.run(["sh", "-ec", f'muir() {{ "{muir_program()}" "$@"; }}\n{commands}'], cwd=site.folder, check=True,
+            return subprocess.run(["sh", "-ec", f'must_muir() {{ "{muir_program()}" "$@"; }}\n{commands}'], cwd=site.folder, check=True,
                                   stdout=subprocess.PIPE, text=True, timeout=SECONDS_MAX).stdout
 
         def write_as(user: str, password: str) -> None:
-            muir("produce", "-t", "orders", *site.as_user("rotating", user, password=password), given="an order\n")
+            must_muir("produce", "-t", "orders", *site.as_user("rotating", user, password=password), given="an order\n")
 
-        muir("topic", "create", "orders", "--replication-factor", "1", *options)
+        must_muir("topic", "create", "orders", "--replication-factor", "1", *options)
         (site.folder / "shop-1.password").write_text(PASSWORD)
         shell(add.replace("shop-2", "shop-1"))
         old = site.by_password("first", "rotating", "shop-1")
@@ -333,7 +335,7 @@ class Removal(unittest.TestCase):
             self.assertEqual([(one["tenant"], one["user"], one["broker_id"], one["mechanism"], one["listener"]) for one in found],
                              [("listed", "alice", one, SHA_512, "LOGIN") for one in ids])
             self.assertEqual({one["port"] for one in found}, {peer.socket.getsockname()[1] for peer in alice})
-            self.assertIn("These are 1 of 2 connections.", muir("connection", "list", "--tenant", "listed", "--limit", "1", *operator))
+            self.assertIn("These are 1 of 2 connections.", must_muir("connection", "list", "--tenant", "listed", "--limit", "1", *operator))
             self.assertLessEqual({"listed", "hidden", None},
                                  {one["tenant"] for one in muir_json("connection", "list", *operator)["connections"]})
             own = muir_json("connection", "list", *bob)["connections"]
@@ -347,7 +349,7 @@ class Removal(unittest.TestCase):
                                      (["close", "--tenant", "lsted", *operator], "The tenant lsted does not exist"),
                                      (["close", *operator], "Name the user or the tenant"),
                                      (["list", "--limit", "10001", *operator], "from 1 to 10000")):
-                done = run_muir("connection", *arguments)
+                done = try_muir("connection", *arguments)
                 self.assertEqual((done.returncode != 0, cause in done.stderr), (True, True), (arguments, done.stderr))
             mixed = [{"resource_type": kind, "resource_name": "any", "configs": [{"name": "user", "value": "alice"}]}
                      for kind in (CONNECTIONS, 2)]
@@ -355,7 +357,7 @@ class Removal(unittest.TestCase):
                              [one.error_code for one in call_once(alice[0], "IncrementalAlterConfigs", 1, resources=mixed).responses])
             self.assertEqual(muir_json("connection", "close", "--user", "alice", *operator), {"closed": 0})
             for verb in ("list", "close"):
-                self.assertIn("needs --tenant", muir("connection", verb, "--user", "alice", *operator))
+                self.assertIn("needs --tenant", must_muir("connection", verb, "--user", "alice", *operator))
             self.assert_served(*alice)
             self.assertEqual(muir_json("connection", "close", "--user", "alice", *bob), {"closed": 2})
             self.await_end(*alice)

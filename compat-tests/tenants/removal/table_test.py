@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenant-removal-table tier=deep seconds=300
 """Every credential, times every way to remove it, times every door.  Prints the table.
 
 Each row has a tenant of its own.  Node 1 takes the change and node 2 has the connections, or the proxy does both.  A cell
@@ -14,12 +15,13 @@ import time
 import unittest
 from collections.abc import Callable
 
+from harness.commands import must_muir
 from harness.polling import last_result
 from harness.schema_client import call_once, errors_in
 from harness.security.revocation_list import revocation_list
 from harness.tenants.belongings import scram_user
 from harness.tenants.described_client import DescribedClient
-from tenants.removal.hosting_site import PASSWORD, SHA_256, SHA_512, Changes, Site, has_ended, muir, park_in_fetch
+from tenants.removal.hosting_site import PASSWORD, SHA_256, SHA_512, Changes, Site, has_ended, park_in_fetch
 from tenants.security.secured_servers import Peer, tls_of
 
 PASSWORDS = (SHA_256, SHA_512, "PLAIN")
@@ -75,7 +77,7 @@ class Table(unittest.TestCase):
                                              PRINCIPAL: {"principals": "User:staff"}}
 
     def by_command(self, row: Row, changes: Changes) -> None:
-        muir("tenant", "alter", row.tenant, *self.site.operator("first"),
+        must_muir("tenant", "alter", row.tenant, *self.site.operator("first"),
              *(f"--unset={key}" if value is None else f"--set={key}={value}" for key, value in changes.items()))
 
     def by_kafka(self, row: Row, password: str | None) -> None:
@@ -93,13 +95,13 @@ class Table(unittest.TestCase):
                 site.api.must(method, f"tenants/{row.tenant}/users/alice", {"password": "another"} if method == "PUT" else None)
 
         return [
-            Way("delete user: CLI", BROKER, PASSWORDS, lambda row: muir("user", "delete", "alice", *site.as_user(row.tenant, "bob"))),
+            Way("delete user: CLI", BROKER, PASSWORDS, lambda row: must_muir("user", "delete", "alice", *site.as_user(row.tenant, "bob"))),
             Way("delete user: HTTP API", BROKER, PASSWORDS, lambda row: by_api(row, "DELETE")),
             Way("delete user: Kafka", BROKER, PASSWORDS, lambda row: self.by_kafka(row, None)),
             Way("delete user: file", PROXY, PASSWORDS, lambda row: site.edit_file(row.tenant, site.in_file("alice", None))),
             Way("delete, create: HTTP API", BROKER, PASSWORDS, lambda row: by_api(row, "DELETE", "PUT")),
             Way("new password: CLI", BROKER, PASSWORDS,
-                lambda row: muir("tenant", "alter", row.tenant, "--user", "alice", *site.operator("first"), given="another\n")),
+                lambda row: must_muir("tenant", "alter", row.tenant, "--user", "alice", *site.operator("first"), given="another\n")),
             Way("new password: HTTP API", BROKER, PASSWORDS, lambda row: by_api(row, "PUT")),
             Way("new password: Kafka", BROKER, PASSWORDS, lambda row: self.by_kafka(row, "another")),
             Way("new password: file", PROXY, PASSWORDS, lambda row: site.edit_file(row.tenant, site.in_file("alice", "another")))]
@@ -126,7 +128,7 @@ class Table(unittest.TestCase):
         site = self.site
 
         def close_by_command(row: Row) -> None:
-            muir("connection", "close", "--tenant", row.tenant, "--user", row.user,
+            must_muir("connection", "close", "--tenant", row.tenant, "--user", row.user,
                  *site.operator("first" if row.way.node == BROKER else PROXY))
 
         def close_by_api(row: Row) -> None:
@@ -135,7 +137,8 @@ class Table(unittest.TestCase):
             self.assertEqual(closed, {"closed": 3})
 
         return [
-            Way("suspend: CLI", BROKER, CREDENTIALS, lambda row: muir("tenant", "suspend", row.tenant, *site.operator("first")), False),
+            Way("suspend: CLI", BROKER, CREDENTIALS, lambda one: must_muir("tenant", "suspend", one.tenant, *site.operator("first")),
+                False),
             Way("suspend: file", PROXY, CREDENTIALS, lambda row: site.edit_file(row.tenant, {"state": "suspended"}), False),
             Way("delete tenant: HTTP API", BROKER, CREDENTIALS, lambda row: site.api.call("DELETE", f"tenants/{row.tenant}"), False),
             Way("delete tenant: file", PROXY, CREDENTIALS, lambda row: site.edit_file(row.tenant, {}), False),

@@ -1,3 +1,4 @@
+# test compat/tenant-metadata tier=deep seconds=600
 """The limits on what a tenant puts into the cluster's metadata: docs/features/topic-rules.md."""
 
 import concurrent.futures

@@ -1,3 +1,4 @@
+# test compat/topic-rules tier=deep seconds=600
 """The same rules for a tenant of a broker, a tenant of a proxy, and a whole cluster: docs/features/topic-rules.md."""
 
 import subprocess

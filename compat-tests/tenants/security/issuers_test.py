@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenant-issuers tier=deep seconds=300
 """Issuers with a private CA or without an audience, and temporary failures, which must not look like wrong credentials."""
 
 import concurrent.futures
@@ -12,8 +13,8 @@ import unittest
 from typing import Any
 
 from harness.broker_process import Broker
+from harness.commands import try_muir
 from harness.console_node import ConsoleNode
-from harness.disk.marked_records import muir
 from harness.polling import last_result
 from harness.proxy_process import Proxy
 from harness.raw_connection import RawConnection
@@ -22,7 +23,7 @@ from harness.security.issuer import Issuer
 from harness.security.raw_login import NETWORK_EXCEPTION, SASL_AUTHENTICATION_FAILED, handshake, log_in, token_error
 from harness.security.sasl_broker import PLAIN_MODULE
 from harness.tenants.described_client import DescribedClient
-from tenants.security.secured_servers import KeyServer, Keys, Party, Peer, SecuredBroker, SecuredProxy, tls_of
+from tenants.security.secured_servers import Keys, KeyServer, Party, Peer, SecuredBroker, SecuredProxy, tls_of
 
 PREFIX = "sasl.oauthbearer."
 
@@ -128,7 +129,7 @@ class ThroughAnotherProcess(unittest.TestCase):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         settings = {"muir.tenants.listeners": "USERS", "sasl.enabled.mechanisms": "PLAIN"}
         broker = self.enterContext(Broker(folder / "broker", "muir", settings, listeners={"USERS": "SASL_PLAINTEXT"}))
-        muir("tenant", "create", "small", "--user", "a:small-secret", "--set=listeners=USERS", "--set=max.connections=1",
+        try_muir("tenant", "create", "small", "--user", "a:small-secret", "--set=listeners=USERS", "--set=max.connections=1",
              "-b", broker.address).check_returncode()
         self.assertEqual(log_in(self.enterContext(RawConnection(broker.addresses["USERS"], 60)), "PLAIN", "a", "small-secret")[0], 0)
         (folder / "login").write_text("security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n"

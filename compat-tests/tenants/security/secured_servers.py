@@ -5,12 +5,12 @@ import http.server
 import pathlib
 import socket
 import ssl
-import subprocess
 import threading
 from collections.abc import Iterator
 from typing import Any
 
-from harness.broker_process import Broker, muir_program
+from harness.broker_process import Broker
+from harness.commands import try_muir
 from harness.proxy_process import Proxy, ProxyRefusal
 from harness.raw_connection import RawConnection
 from harness.schema_client import try_call
@@ -155,8 +155,7 @@ class SecuredBroker:
         return str(self.broker.addresses[listener])
 
     def tenant(self, *arguments: str) -> str:
-        done = subprocess.run([muir_program(), "tenant", *arguments, "-b", self.broker.address], capture_output=True,
-                              text=True, timeout=SECONDS_MAX, check=False)
+        done = try_muir("tenant", *arguments, "-b", self.broker.address)
         if done.returncode != 0:
             raise ValueError(done.stderr)
         return done.stdout

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenant-security tier=deep seconds=300
 """The certificates, issuers, passwords, networks and login limits of tenants, in a broker and in a proxy."""
 
 import concurrent.futures
@@ -10,7 +11,7 @@ import tempfile
 import unittest
 from typing import Any
 
-from harness.broker_process import muir_program
+from harness.commands import must_muir
 from harness.polling import eventually
 from harness.schema_client import call_once, request_frame
 from harness.security.certificate_maker import CertificateMaker
@@ -301,8 +302,7 @@ class InBroker(InProxy):
     def test_upgrade_keeps_passwords_and_asks_for_tokens_again(self) -> None:
         peers = [self.by_password("acme", "CLEAR"), self.by_token(None, self.acme, "CLEAR")]
         cluster_id = peers[1].cluster_id()
-        subprocess.run([muir_program(), "upgrade", "--pid", str(self.server.broker.process.pid)], capture_output=True,
-                       timeout=SECONDS_MAX, check=True)
+        must_muir("upgrade", "--pid", self.server.broker.process.pid)
         self.assertEqual([peer.cluster_id() for peer in peers], [cluster_id, None])
         self.assertEqual(self.by_certificate("acme", self.acme).cluster_id(), cluster_id)
 

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenants/offboarding tier=deep seconds=400
 """Proxies delete the data of a tenant with state=deleted, and give the data of a name only to its owner."""
 
 import os

@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
+# test compat/tenants/protections tier=deep seconds=400
 """A change that leaves out a setting removes no protection of a broker's tenant, and changes can be repeated."""
 
 import json
-import subprocess
 import unittest
 from typing import Any
 
-from harness.broker_process import muir_program
-from harness.console_node import SECONDS_MAX, WRITABLE, ConsoleNode
+from harness.commands import try_muir
+from harness.console_node import WRITABLE, ConsoleNode
 from harness.polling import eventually
 from harness.schema_client import Client, errors_in
 from harness.security.certificate_maker import AUTHORITY, CertificateMaker
@@ -44,8 +44,7 @@ class Protections(unittest.TestCase):
         return client
 
     def doctors_rules(self, name: str) -> set[str]:
-        done = subprocess.run([muir_program(), "doctor", "-b", self.node.broker.address, "-o", "json"], capture_output=True,
-                              text=True, timeout=SECONDS_MAX, check=False)
+        done = try_muir("doctor", "-b", self.node.broker.address, "-o", "json")
         return {one["rule"] for one in json.loads(done.stdout)["findings"] if name in one["subjects"]} - {"unlimited-tenant"}
 
     def test_only_an_explicit_setting_ends_the_acls(self) -> None:

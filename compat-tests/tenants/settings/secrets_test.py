@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenants/secrets tier=deep seconds=400
 """Secrets leave the disks of all brokers when they are replaced or deleted, and are in no core dump."""
 
 import base64

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenants/topic_defaults tier=deep seconds=400
 """The defaults of a host give way to the settings of a topic, and a description is valid for a new topic."""
 
 import pathlib

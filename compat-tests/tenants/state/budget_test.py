@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenants/state/budget tier=deep seconds=600
 """max.state.bytes: what counts, what is rejected at the limit, and what keeps working there."""
 
 import concurrent.futures

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenants/state/greedy tier=deep seconds=600 cpus=1
 """A greedy tenant repeats each API with new names and the largest accepted fields.  The broker's resources level off."""
 
 import argparse

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenants/tiering/limits tier=deep seconds=400
 """The usage, limits and fair shares of tenants in the tiered store."""
 
 import concurrent.futures
@@ -15,7 +16,7 @@ from harness.live_files import file_sizes
 from harness.object_stores import S3Mock
 from harness.polling import eventually
 from harness.record_batch import record_batch
-from harness.schema_client import errors_in
+from harness.schema_client import errors_in, one_batch
 from harness.tenants.hosting import Host
 from harness.tiering import (EARLIEST_LOCAL, LATEST, LATEST_TIERED, METADATA_TOPIC, SEGMENT_BYTES, SEGMENT_RECORDS, SMALL_SEGMENTS, Topic,
                              quick_settings)
@@ -61,8 +62,7 @@ class RemoteLimits(unittest.TestCase):
                    lambda: int(self.host.describe("acme")["usage.remote.bytes"]) == count * SEGMENT_BYTES, pause=0.1)
 
     def produce_errors(self, topic: Topic) -> set[str]:
-        data = [{"name": topic.name, "partition_data": [{"index": 1, "records": record_batch([b"x"], int(time.time() * 1000))}]}]
-        return set(errors_in(topic.call(1, "Produce", 9, acks=-1, timeout_ms=60000, topic_data=data)))
+        return set(errors_in(topic.call(1, "Produce", 9, **one_batch(topic.name, record_batch([b"x"], int(time.time() * 1000)), 1))))
 
     def segments_of_acme(self) -> int:
         return sum(key.startswith("acme__") and key.endswith(".rsm-manifest") for key in self.store.objects.copy())

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/tenants/tiering/keys tier=deep seconds=600
 """Every broker can read the encrypted segments that any broker has uploaded, until the key is destroyed."""
 
 import contextlib
@@ -8,7 +9,8 @@ import tempfile
 import unittest
 
 from harness.cluster.cluster import Cluster
-from harness.disk.marked_records import TENANT, TOPIC, create_tenant, create_topic_on, key_settings, muir, new_key, tenant_listener
+from harness.commands import try_muir
+from harness.disk.marked_records import TENANT, TOPIC, create_tenant, create_topic_on, key_settings, new_key, tenant_listener
 from harness.polling import eventually
 from harness.s3_mock import METHODS, S3Mock, failure
 from harness.security.transit_server import TransitServer
@@ -46,7 +48,7 @@ class SharedKeys(unittest.TestCase):
 
     def wait_for(self, *texts: str) -> None:
         def described() -> str:
-            return muir("tenant", "describe", TENANT, "-b", self.address).stdout
+            return try_muir("tenant", "describe", TENANT, "-b", self.address).stdout
         eventually(lambda: f"{texts} are in {described()}", lambda: all(map(described().__contains__, texts)), pause=0.1)
 
     def objects(self, prefix: str) -> list[str]:
@@ -62,7 +64,7 @@ class SharedKeys(unittest.TestCase):
     def shred(self, node_id: int) -> None:
         node = self.cluster.node(node_id)
         overrides = [word for key, value in node.settings.items() for word in ("--override", f"{key}={value}")]
-        done = muir("tenant", "shred", TENANT, "--yes", "--config", str(node.file), *overrides)
+        done = try_muir("tenant", "shred", TENANT, "--yes", "--config", str(node.file), *overrides)
         self.assertEqual(done.returncode, 0, done.stderr)
 
     def test_keys_of_files(self) -> None:
@@ -111,7 +113,7 @@ class SharedKeys(unittest.TestCase):
 
         self.shred(1)
         self.assert_unreadable(orders)
-        self.assertEqual(muir("tenant", "delete", TENANT, "--yes", "-b", self.address).returncode, 0)
+        self.assertEqual(try_muir("tenant", "delete", TENANT, "--yes", "-b", self.address).returncode, 0)
         eventually(lambda: f"nothing is left of the tenant: {self.store.keys()}", lambda: TENANT not in "".join(self.store.keys()))
 
     def test_keys_of_a_transit_engine(self) -> None:

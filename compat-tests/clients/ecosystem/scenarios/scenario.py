@@ -12,7 +12,7 @@ import urllib.error
 import urllib.request
 from collections.abc import Callable, Iterable, Mapping, Sequence
 
-from harness import kafka_messages
+from harness import commands, kafka_messages
 from harness.broker_process import die_with_parent
 from harness.cluster.cluster import Cluster
 from harness.group_messages import committed_offsets, coordinator_of
@@ -91,10 +91,7 @@ def create_topic(cluster: Cluster, topic: str, configs: dict[str, str] | None = 
 
 
 def kcat(cluster: Cluster, *arguments: str, text: str = "") -> str:
-    done = subprocess.run(["kcat", "-b", cluster.bootstrap, "-q", *arguments], input=text, capture_output=True, encoding="utf-8",
-                          errors="replace", timeout=REQUEST_SECONDS_MAX, check=False)
-    assert done.returncode == 0, f"kcat {' '.join(arguments)} ended with {done.returncode}: {done.stderr[-2000:]}"
-    return done.stdout
+    return commands.kcat(cluster.bootstrap, *arguments, text=text)
 
 
 def write(cluster: Cluster, topic: str, records: Iterable[tuple[str, str]], *options: str) -> None:

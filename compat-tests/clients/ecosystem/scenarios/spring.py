@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/ecosystem/spring tier=rare seconds=900 cpus=1
 """A Spring Boot application creates its topics and handles orders in transactions, with retries and a dead letter topic."""
 
 import pathlib

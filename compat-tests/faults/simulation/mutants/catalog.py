@@ -22,7 +22,7 @@ BROKEN_RULES: dict[str, Mutant] = {
     "keeps_the_leader_epoch": {"server/metadata/image/partition_registration.cc": [
         "next.leader_epoch = {+MUTANT ? leader_epoch : +}Epoch{leader_epoch.value + 1};"]},
     "forgets_its_vote": {"server/kraft/quorum/metadata_quorum.cc": [
-        "{+if (MUTANT) co_return ok(); +}co_return co_await log_->persist(persist->election,"]},
+        "{+if (MUTANT) co_return ok(); +}co_return co_await core_.log->persist(persist->election,"]},
     "loads_half_a_snapshot": {"server/kraft/quorum/metadata_replay.cc": [
         "records(snapshot->records.begin(), snapshot->records.end(){+ - (MUTANT ? (snapshot->records.size() + 1) / 2 : 0)+});"]},
     "stops_without_a_flush": {"storage/log/log.cc": [
@@ -61,10 +61,10 @@ UNDONE_FIXES: dict[str, Mutant] = {
     "claims_lost_records": {"server/replica/directories/log_manager.cc": ["{+if (!MUTANT) +}manager->find_incomplete_logs();"]},
     "keeps_unrepaired_damage": {"server/replica/repair/damage_repairs.cc": ["if (!may_cut{+ || MUTANT+}) {"]},
     "changes_voters_too_early": {
-        "server/kraft/quorum/voter_changes.cc": ["if (!quorum.has_committed_epoch(){+ && !MUTANT+})"],
-        "server/kraft/quorum/metadata_quorum.cc": [
+        "server/kraft/quorum/voter_changes.cc": ["if (!quorum.leader().has_committed_epoch(){+ && !MUTANT+})"],
+        "server/kraft/quorum/quorum_leader.cc": [
             "if ({+!MUTANT && (+}!has_committed_epoch() || !has_committed_voters(){+)+}) return QuorumErrc::",
-            "return {+(MUTANT || +}appended_voters_end_ <= high_watermark_{+)+} &&"]},
+            "return {+(MUTANT || +}appended_voters_end_ <= core_.high_watermark{+)+} &&"]},
 
     # A slow or silent peer or disk stops healthy nodes.
     "waits_for_silent_heartbeats": {"server/kraft/channel/remote_controller.cc": [

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# test compat/mutant-sources tier=deep seconds=60: {} write mutant-sources
 """Puts the deliberate bugs of catalog.py into copies of the sources, and searches for seeds that notice them.
 
 mutants.py run PROGRAM NAME                fails unless a seed notices the bug; begins at the seed in first-seeds.txt

@@ -1,3 +1,7 @@
+// test compat/java-acls tier=first seconds=180 cpus=1: {broker} run --set
+//   authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer --set super.users=User:ANONYMOUS --
+//   {java} -J-Dlog.level=off muir.compat.AclTools
+
 package muir.compat;
 
 import java.util.regex.Pattern;

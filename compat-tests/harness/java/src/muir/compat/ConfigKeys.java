@@ -1,3 +1,5 @@
+// test compat/config-keys tier=first seconds=60: {java} muir.compat.ConfigKeys {root}/server/config/testdata/keys.tsv
+
 package muir.compat;
 
 import java.io.IOException;

@@ -1,3 +1,6 @@
+// test compat/container-settings tier=deep seconds=120: LC_ALL=C.UTF-8 {java} muir.compat.ContainerEnvironments
+//   {build}/muir
+
 package muir.compat;
 
 import java.io.IOException;

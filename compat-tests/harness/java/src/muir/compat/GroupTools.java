@@ -1,3 +1,6 @@
+// test compat/java-groups tier=first seconds=300 cpus=1: {broker} run --set group.initial.rebalance.delay.ms=0 --set
+//   group.min.session.timeout.ms=500 -- {java} -J-Dlog.level=off muir.compat.GroupTools
+
 package muir.compat;
 
 import java.util.regex.Pattern;

@@ -1,3 +1,6 @@
+// test compat/java-tools tier=first seconds=240 cpus=1: {broker} run --set muir.old.clients.enable=false -- {java}
+//   -J-Dlog.level=off muir.compat.Tools
+
 package muir.compat;
 
 import java.util.regex.Pattern;

@@ -1,3 +1,8 @@
+// test compat/transactions/java tier=first seconds=300 cpus=1: {broker} run --set group.initial.rebalance.delay.ms=0
+//   --set offsets.topic.num.partitions=3 --set transaction.state.log.num.partitions=3 --set
+//   transaction.abort.timed.out.transaction.cleanup.interval.ms=200 -- {java} -J-Dlog.level=off
+//   muir.compat.TransactionTools
+
 package muir.compat;
 
 import java.util.regex.Pattern;
