@@ -6,24 +6,24 @@
 namespace muir::server {
 namespace {
 
-std::string address_of(const std::string& listener) {
+std::string admin_address_for(const std::string& listener) {
   const auto settings = AdminSettings::from({{"muir.admin.listener", listener}});
   if (!settings) return "refused";
   return *settings ? fmt::format("{} {} {}", (*settings)->host, (*settings)->port, (*settings)->has_tls) : "none";
 }
 
 TEST(AdminSettings, ListensOnLoopbackByDefault) {
-  EXPECT_EQ(address_of(" "), "none");
-  EXPECT_EQ(address_of("9404"), "127.0.0.1 9404 false");
-  EXPECT_EQ(address_of("https://:9404"), "127.0.0.1 9404 true");
-  EXPECT_EQ(address_of("http://[::1]:9404"), "::1 9404 false");
-  EXPECT_EQ(address_of("127.3.0.1:1"), "127.3.0.1 1 false");
+  EXPECT_EQ(admin_address_for(" "), "none");
+  EXPECT_EQ(admin_address_for("9404"), "127.0.0.1 9404 false");
+  EXPECT_EQ(admin_address_for("https://:9404"), "127.0.0.1 9404 true");
+  EXPECT_EQ(admin_address_for("http://[::1]:9404"), "::1 9404 false");
+  EXPECT_EQ(admin_address_for("127.3.0.1:1"), "127.3.0.1 1 false");
 }
 
 TEST(AdminSettings, RefusesMalformedAndUnprotectedAddresses) {
   for (const char* listener : {"localhost", "65536", "-1", "::1:9404", "ftp://localhost:1", "localhost:1/", "0.0.0.0:1",
                                "[::]:1", "https://10.0.0.1:1", "127.example:1"})
-    EXPECT_EQ(address_of(listener), "refused") << listener;
+    EXPECT_EQ(admin_address_for(listener), "refused") << listener;
 }
 
 TEST(AdminSettings, NeverTakesPasswordsInTheClearFromTheNetwork) {
