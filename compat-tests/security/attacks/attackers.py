@@ -29,12 +29,23 @@ JOIN_GROUP, OFFSET_COMMIT, FIND_COORDINATOR = 11, 8, 10
 SASL_AUTHENTICATION_FAILED = 58
 SHORT_TEXT_MAX = 32767
 SENT_AT_ONCE_BYTES = 64 << 10
+LATE_SECONDS_MAX = 60
+# What an attack must have met, and how often.  On a slow machine it goes on until it has.  Error 10 is MESSAGE_TOO_LARGE.
+MINIMA = {"silent": {"opened": 50}, "slowloris": {"bytes sent": 50}, "announced-2gb": {"closed": 10}, "fat-frames": {"MiB sent": 2},
+          "counts-before-login": {"closed": 50}, "wrong-logins": {"refused": 50}, "renegotiation": {"refused": 1},
+          "handshake-flood": {"handshakes": 5}, "giants": {"metadata: answered": 1}, "slow-readers": {"asked": 5},
+          "unfolding": {"gzip: 10": 1, "lz4: 10": 1, "zstd: 10": 1}}
+
+
+def missing(name, counts):
+    return [what for what, number in MINIMA.get(name, {}).items() if counts.get(what, 0) < number]
 
 
 class Attack:
     """Where, how long, how much; and what came of it."""
 
-    def __init__(self, orders):
+    def __init__(self, name, orders):
+        self.name = name
         self.sasl, self.tls, self.topic = orders["sasl"], orders["tls"], orders["topic"]
         self.user, self.password = orders["user"], orders["password"]
         self.scale = orders["scale"]  # 1: all of it.
@@ -45,7 +56,7 @@ class Attack:
         self.is_ready = False
 
     def is_on(self):
-        return time.monotonic() < self.ends_at
+        return time.monotonic() < self.ends_at + (LATE_SECONDS_MAX if missing(self.name, self.counts) else 0)
 
     def ready(self):
         if not self.is_ready:
@@ -248,16 +259,13 @@ def renegotiation(attack):
     def ask():
         client = subprocess.Popen(["openssl", "s_client", "-connect", attack.tls, "-tls1_2"],
                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        time.sleep(0.3)
-        with contextlib.suppress(OSError):
+        time.sleep(0.6)
+        with contextlib.suppress(OSError, subprocess.TimeoutExpired):
             client.stdin.write(b"R\n")
             client.stdin.flush()
-        time.sleep(0.3)
-        try:
-            said, _ = client.communicate(timeout=5)
-        except subprocess.TimeoutExpired:
-            client.kill()
-            said, _ = client.communicate()
+            client.wait(PATIENCE_SECONDS)  # A refusal ends it.
+        client.kill()
+        said, _ = client.communicate()
         refused = b"no renegotiation" in said.lower().replace(b"_", b" ")
         attack.count("refused" if refused else "RENEGOTIATED" if b"RENEGOTIATING" in said else "not asked")
     attack.in_threads(2, ask)
@@ -380,7 +388,7 @@ ATTACKS = {attack.__name__.replace("_", "-"): attack for attack in (
 def main():
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
-    attack = Attack(json.loads(sys.stdin.readline()))
+    attack = Attack(sys.argv[1], json.loads(sys.stdin.readline()))
     ATTACKS[sys.argv[1]](attack)
     print(json.dumps(attack.counts), flush=True)
 

@@ -24,7 +24,7 @@ from harness.confinement import Group
 from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.security.certificates import Authority
-from security.attacks.attackers import ATTACKS
+from security.attacks.attackers import ATTACKS, missing
 from security.attacks.good_client import GoodClient, percentile
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -114,18 +114,10 @@ class Attacker:
         return json.loads(said.splitlines()[-1])
 
 
-# What an attack must have met, or it was none.
 def expect(name, counts):
-    def at_least(what, number):
-        assert counts.get(what, 0) >= number, f"{name}: {what} fewer than {number} times: {counts}"
     bad = [what for what in counts if what.split(":")[0].isupper()]
     assert not bad, f"{name}: {bad}: {counts}"
-    expected = {"silent": ("opened", 50), "slowloris": ("bytes sent", 50), "announced-2gb": ("closed", 10),
-                "fat-frames": ("MiB sent", 2), "counts-before-login": ("closed", 50),
-                "wrong-logins": ("refused", 50), "renegotiation": ("refused", 1), "handshake-flood": ("handshakes", 5),
-                "giants": ("metadata: answered", 1), "slow-readers": ("asked", 5)}
-    if name in expected:
-        at_least(*expected[name])
+    assert not missing(name, counts), f"{name}: too few of {missing(name, counts)}: {counts}"
     if name == "announced-2gb":
         assert "answered" not in counts, counts
     if name == "counts-before-login":
@@ -135,7 +127,6 @@ def expect(name, counts):
         assert counts.get("closed", 0) + counts.get("answered", 0) >= 50, counts
     if name == "unfolding":
         for codec in ("gzip", "lz4", "zstd"):
-            at_least(f"{codec}: 10", 1)  # MESSAGE_TOO_LARGE
             assert f"{codec}: 0" not in counts, counts
         assert not any(what.startswith("snappy that lies: 0") for what in counts), counts
 
@@ -211,8 +202,8 @@ def play(given):
         with tempfile.TemporaryDirectory() as folder:
             attackers, memory = Group("cpu", "muir-attackers", ATTACKERS_CORES), Group("memory", "muir-attacked", MEMORY_BYTES)
             try:
-                # They stand for other machines: they may hurt by what they send, not by the processors that they use here.
-                attackers.stand_back()
+                if given.full:  # They stand for other machines: they may hurt by what they send, but not by using these processors.
+                    attackers.stand_back()
                 turn = Round(pathlib.Path(folder) / "broker", attackers, memory)
                 quiet, attacked, counts = [], [], {}
                 for _ in range(1 if name == "wrong-logins" else rounds):
