@@ -1,12 +1,15 @@
 # The manual's page docs/start/kubernetes.md explains these values.
 
+# The name of the cluster's pods and Services.  Empty: that of the release.  It cannot be changed later.
+fullnameOverride: ""
+
 # Empty: `muir:` and the version of the chart's application.
 image: ""
 
 # The number of brokers: 1, or 3 and more.  Without separate controllers the first three are also controllers.
 nodes: 3
 
-# Empty: an id that is made from the names of the namespace and the release.  It cannot be changed later.
+# Empty: an id that is made from the names of the namespace and the cluster.  It cannot be changed later.
 clusterId: ""
 
 volume:
@@ -73,5 +76,27 @@ settings: {}
 # Further variables of the container, such as KAFKA_... with a value from a Secret.
 env: []
 
-# Fields of the pods: affinity, imagePullSecrets, nodeSelector, priorityClassName, securityContext, tolerations.
-pod: {}
+# Fields of the pods: affinity, imagePullSecrets, nodeSelector, priorityClassName, securityContext, tolerations and
+# topologySpreadConstraints.  The chart adds its rules that keep the pods apart.
+pod:
+  securityContext:  # null removes a key.
+    runAsNonRoot: true
+    runAsUser: 1000
+    fsGroup: 1000
+    fsGroupChangePolicy: OnRootMismatch
+    seccompProfile:
+      type: RuntimeDefault
+
+podLabels: {}
+podAnnotations: {}
+commonLabels: {}  # Of all objects and the pods, but not of the volumes.
+commonAnnotations: {}
+
+serviceAccount:
+  create: true
+  name: ""  # Empty: the name of the cluster.
+  annotations: {}
+
+# Further volumes, such as a Secret with keys.
+extraVolumes: []
+extraVolumeMounts: []

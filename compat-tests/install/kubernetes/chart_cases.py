@@ -40,7 +40,7 @@ def set_secret(name: str, data: dict[str, str]) -> None:
 
 
 def issue_certificate(authority: Authority, name: str) -> Identity:
-    names = f"subjectAltName=DNS:muir.default.svc,DNS:*.muir-nodes.default.svc,IP:{NODE_ADDRESS}"
+    names = f"subjectAltName=DNS:muir,DNS:muir.default.svc,DNS:*.muir-nodes.default.svc,IP:{NODE_ADDRESS}"
     identity: Identity = authority.issue(name, "/CN=muir", "rsa", [names])
     key = subprocess.check_output(["openssl", "pkey", "-traditional", "-in", identity.key], text=True)  # As cert-manager writes it.
     set_secret("tls", {"tls.key": key, "tls.crt": identity.certificate.read_text(), "ca.crt": authority.pem()})
@@ -159,7 +159,7 @@ class ChartTest(ClusterCase):
 
         tls = ssl.create_default_context(cafile=authority.certificate)
         credentials = base64.b64encode(f"admin:{PASSWORDS['admin']}".encode()).decode()
-        request = urllib.request.Request("https://muir.default.svc:8080/api/v1/cluster", headers={"Authorization": f"Basic {credentials}"})
+        request = urllib.request.Request("https://muir:8080/api/v1/cluster", headers={"Authorization": f"Basic {credentials}"})
         with urllib.request.urlopen(request, context=tls, timeout=SECONDS_MAX) as response:
             self.assertEqual([broker["rack"] for broker in json.load(response)["brokers"]], ["west"] * 3)
         self.expect_a_new_certificate_without_a_restart(authority, tls)
@@ -189,3 +189,18 @@ class ChartTest(ClusterCase):
         self.assertEqual(metrics.total("kafka_server_brokertopicmetrics_messagesin_total", topic="greetings"), 1)
         self.expect_clean_pods(1)
         self.expect_refusal(values | {"nodes": 3}, "with 1 combined controllers")
+        self.expect_refusal(values | {"fullnameOverride": "other"}, "The cluster is named muir")
+
+    def test_the_volume_of_bitnamis_chart_is_named_and_left_alone(self) -> None:
+        (volume,) = self.cluster.add_volumes(1, USER_OF_IMAGES)
+        (volume / "data").mkdir()
+        (volume / "data/meta.properties").touch()
+        apply(json.dumps({"apiVersion": "v1", "kind": "PersistentVolumeClaim",
+                          "metadata": {"name": "data-muir-0", "labels": {"app.kubernetes.io/name": "kafka"}},
+                          "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "8Gi"}}}}))
+        self.expect_refusal(VALUES | {"nodes": 1}, "The claim data-muir-0 belongs to a chart of Kafka")
+        kubectl("label", "persistentvolumeclaim/data-muir-0", "app.kubernetes.io/name-")  # `helm template` does not see the label.
+        self.deploy(VALUES | {"nodes": 1}, waits=False)
+        eventually("the pod has ended", lambda: kubectl("get", "pods", "-o", "jsonpath={..lastState.terminated.exitCode}"), SECONDS_MAX)
+        eventually("it names the data", lambda: "/var/lib/kafka/data/data has the data of another node" in self.logs(), SECONDS_MAX)
+        self.assertEqual([path.name for path in volume.iterdir()], ["data"])

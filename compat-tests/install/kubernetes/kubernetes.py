@@ -104,13 +104,14 @@ class Cluster:
         for container in step(*runc, "list", "--quiet").split():
             step(*runc, "delete", "--force", container)
 
-    def add_volumes(self, count: int, owner: int) -> None:
-        """Adds empty volumes for the claims of a StatefulSet."""
-        for _ in range(count):
-            path = pathlib.Path(tempfile.mkdtemp(prefix="volume-", dir=self.folder))
+    def add_volumes(self, count: int, owner: int) -> list[pathlib.Path]:
+        """Adds empty volumes for the claims of a StatefulSet, and returns their folders."""
+        paths = [pathlib.Path(tempfile.mkdtemp(prefix="volume-", dir=self.folder)) for _ in range(count)]
+        for path in paths:
             os.chown(path, owner, owner)
             apply(json.dumps({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": secrets.token_hex(4)}, "spec": {
                 "capacity": {"storage": "20Gi"}, "accessModes": ["ReadWriteOnce"], "hostPath": {"path": str(path)}}}))
+        return paths
 
     def isolate(self) -> None:
         socket.sethostname("node")

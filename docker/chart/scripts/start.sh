@@ -10,6 +10,18 @@ fail() {
   exit 1
 }
 
+# A node of another chart has other names, users and voters, so its data cannot be used.  Nor may an empty cluster replace it.
+check_first_start() {
+  local volume=/var/lib/kafka/data folder
+  [[ ! -e $volume/logs/meta.properties ]] || return 0
+  for folder in "$volume" "$volume"/*; do
+    [[ -d $folder && $folder != */lost+found ]] || continue
+    [[ -x $folder ]] || fail "cannot see whether $folder has the data of another node: it belongs to the user $(stat -c %u "$folder")"
+    [[ ! -e $folder/meta.properties ]] ||
+      fail "$folder has the data of another node, and is unchanged.  See docs/start/kubernetes.md#coming-from-bitnamis-chart"
+  done
+}
+
 print_identity() {
   local index=${POD_NAME##*-} roles=() listeners=() advertised=()
   local id=$((FIRST_NODE_ID + index))
@@ -60,6 +72,7 @@ write_key_store() {
   cmp --silent key-store.new key-store.pem || mv key-store.new key-store.pem
 }
 
+check_first_start
 { printf '%s\n' "$SETTINGS" && print_identity; } >server.properties
 printf '%s\n' "$CLIENT_SETTINGS" | tee client.properties >console.properties
 [[ -z ${NODE_USER:-} ]] || add_users

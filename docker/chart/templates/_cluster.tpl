@@ -1,15 +1,32 @@
+{{- define "muir.name" -}}
+{{ .Values.fullnameOverride | default .Release.Name }}
+{{- end }}
+
+{{- /* The labels that select the pods.  Kubernetes cannot change them. */}}
 {{- define "muir.labels" -}}
 app.kubernetes.io/name: muir
-app.kubernetes.io/instance: {{ .Release.Name | quote }}
+app.kubernetes.io/instance: {{ include "muir.name" . | quote }}
+{{- end }}
+
+{{- /* The labels and annotations of an object.  `component` and `annotations` are optional. */}}
+{{- define "muir.metadata" -}}
+{{- $labels := merge (include "muir.labels" .root | fromYaml) (.root.Values.commonLabels | default dict) }}
+{{- with .component }}{{ $_ := set $labels "app.kubernetes.io/component" . }}{{ end -}}
+labels: {{ toJson $labels }}
+annotations: {{ merge (dict "muir/chart" .root.Chart.Name) (.annotations | default dict) (.root.Values.commonAnnotations | default dict) | toJson }}
+{{- end }}
+
+{{- define "muir.serviceAccount" -}}
+{{ (.Values.serviceAccount).name | default (include "muir.name" .) }}
 {{- end }}
 
 {{- define "muir.domain" -}}
-{{ .Release.Name }}-nodes.{{ .Release.Namespace }}.svc
+{{ include "muir.name" . }}-nodes.{{ .Release.Namespace }}.svc
 {{- end }}
 
 {{- /* The same in every rendering, so that it needs no stored state.  An id is 16 bytes in base64, whose last letter has two bits. */}}
 {{- define "muir.clusterId" -}}
-{{ .Values.clusterId | default (printf "%.21sA" (printf "%s/%s" .Release.Namespace .Release.Name | sha256sum)) }}
+{{ .Values.clusterId | default (printf "%.21sA" (printf "%s/%s" .Release.Namespace (include "muir.name" .) | sha256sum)) }}
 {{- end }}
 
 {{- define "muir.protocol" -}}
@@ -19,21 +36,21 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- /* The StatefulSets by their component, as YAML.  The first `controllerCount` pods of each are the voters. */}}
 {{- define "muir.sets" -}}
 broker:
-  name: {{ .Release.Name | quote }}
+  name: {{ include "muir.name" . | quote }}
   replicas: {{ .Values.nodes }}
   firstNodeId: 0
   controllerCount: {{ if .Values.controllers.count }}0{{ else }}{{ min 3 .Values.nodes }}{{ end }}
   volume: {{ toJson .Values.volume }}
-  resources: {{ toJson .Values.resources }}
+  resources: {{ include "muir.resources" (dict "given" .Values.resources "defaults" (dict "cpu" "1" "memory" "2Gi")) }}
 {{- with .Values.controllers }}
 {{- if .count }}
 controller:
-  name: {{ $.Release.Name }}-controller
+  name: {{ include "muir.name" $ }}-controller
   replicas: {{ .count }}
   firstNodeId: 9000
   controllerCount: {{ .count }}
   volume: {{ toJson .volume }}
-  resources: {{ toJson .resources }}
+  resources: {{ include "muir.resources" (dict "given" .resources "defaults" (dict "cpu" "250m" "memory" "1Gi")) }}
 {{- end }}
 {{- end }}
 {{- end }}

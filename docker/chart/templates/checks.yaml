@@ -1,8 +1,8 @@
 {{- /* Makes no object.  It refuses values that contradict each other, or the cluster that exists. */}}
-{{- $name := .Release.Name }}
+{{- $name := include "muir.name" . }}
 {{- $nodes := int .Values.nodes }}
 {{- if not (regexMatch "^[a-z][-a-z0-9]{0,39}$" $name) }}
-{{- fail "The name of the release must begin with a letter, and have at most 40 letters, digits and hyphens: pods and Services are named after it." }}
+{{- fail "The name of the release, or fullnameOverride, must begin with a letter, and have at most 40 letters, digits and hyphens: pods and Services are named after it." }}
 {{- end }}
 {{- if eq $nodes 2 }}
 {{- fail "nodes must be 1, or 3 and more: two nodes cannot both keep a second copy of each record and lose a node." }}
@@ -29,6 +29,21 @@
 {{- if and .Values.console.enabled .Values.tls.secret (not .Values.users.secret) }}
 {{- fail "console.enabled with tls.secret needs users.secret: the console connects as the user who logs in." }}
 {{- end }}
+{{- with .Values.serviceAccount }}
+{{- if and (not .create) (or (not .name) .annotations) }}
+{{- fail "With serviceAccount.create=false, give the name of an existing account in serviceAccount.name, and annotate it yourself." }}
+{{- end }}
+{{- end }}
+{{- range list "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/component" }}
+{{- if or (hasKey ($.Values.podLabels | default dict) .) (hasKey ($.Values.commonLabels | default dict) .) }}
+{{- fail (printf "The chart finds its pods by the label %s. Remove it from podLabels and commonLabels." .) }}
+{{- end }}
+{{- end }}
+{{- range .Values.extraVolumeMounts }}
+{{- if hasPrefix "/var/lib/kafka/data/" (print (clean .mountPath) "/") }}
+{{- fail (printf "A volume at %s would hide the records of the node. Mount it elsewhere." .mountPath) }}
+{{- end }}
+{{- end }}
 
 {{- $keys := keys .Values.settings }}
 {{- range .Values.env }}
@@ -51,6 +66,26 @@
 {{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
 {{- if regexMatch (printf "^data-%s(-controller)?-[0-9]+$" $name) .metadata.name }}
 {{- $claims = append $claims . }}
+{{- end }}
+{{- end }}
+{{- $isNew := true }}
+{{- range $claims }}
+{{- $isNew = and $isNew (not (dig "metadata" "annotations" "muir/cluster-id" "" .)) }}
+{{- end }}
+{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+{{- $labels := .metadata.labels | default dict }}
+{{- $stored := .metadata.annotations | default dict }}
+{{- if and (eq (get $labels "app.kubernetes.io/name") "muir") (eq (get $stored "meta.helm.sh/release-name") $.Release.Name)
+  (eq (get $stored "muir/chart" | default "muir") $.Chart.Name) }}
+{{- $isNew = false }}
+{{- if ne (get $labels "app.kubernetes.io/instance") $name }}
+{{- fail (printf "The cluster is named %s. Under another name it would start with empty volumes. Keep fullnameOverride." (get $labels "app.kubernetes.io/instance")) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- range $claims }}
+{{- if and $isNew (eq (dig "metadata" "labels" "app.kubernetes.io/name" "" .) "kafka") }}
+{{- fail (printf "The claim %s belongs to a chart of Kafka, whose records this chart cannot take over. See docs/start/kubernetes.md#coming-from-bitnamis-chart." .metadata.name) }}
 {{- end }}
 {{- end }}
 {{- range $claims }}

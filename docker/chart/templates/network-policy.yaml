@@ -1,9 +1,10 @@
+{{- $name := include "muir.name" . -}}
 {{- if .Values.networkPolicy.enabled }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ .Release.Name | quote }}
-  labels: {{- include "muir.labels" . | nindent 4 }}
+  name: {{ $name | quote }}
+  {{- include "muir.metadata" (dict "root" $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels: {{- include "muir.labels" . | nindent 6 }}

@@ -1,8 +1,9 @@
+{{- $name := include "muir.name" . -}}
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name | quote }}
-  labels: {{- include "muir.labels" . | nindent 4 }}
+  name: {{ $name | quote }}
+  {{- include "muir.metadata" (dict "root" $) | nindent 2 }}
 spec:
   selector: {{- include "muir.labels" . | nindent 4 }}
     app.kubernetes.io/component: broker
@@ -16,8 +17,8 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}-nodes
-  labels: {{- include "muir.labels" . | nindent 4 }}
+  name: {{ $name }}-nodes
+  {{- include "muir.metadata" (dict "root" $) | nindent 2 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -34,14 +35,13 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $.Release.Name }}-{{ $id }}
-  labels: {{- include "muir.labels" $ | nindent 4 }}
-  annotations: {{ toJson $.Values.external.annotations | replace "{id}" (toString $id) }}
+  name: {{ $name }}-{{ $id }}
+  {{- include "muir.metadata" (dict "root" $ "annotations" $.Values.external.annotations) | replace "{id}" (toString $id) | nindent 2 }}
 spec:
   type: {{ $.Values.external.type }}
   publishNotReadyAddresses: true  # A broker may lead partitions before it is ready, and while it waits to stop.
   selector: {{- include "muir.labels" $ | nindent 4 }}
-    statefulset.kubernetes.io/pod-name: {{ $.Release.Name }}-{{ $id }}
+    statefulset.kubernetes.io/pod-name: {{ $name }}-{{ $id }}
   ports:
     - name: external
       port: 9094

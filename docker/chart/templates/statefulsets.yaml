@@ -1,9 +1,10 @@
+{{- $name := include "muir.name" . -}}
 {{- $scripts := (.Files.Glob "scripts/*").AsConfig }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ .Release.Name }}-scripts
-  labels: {{- include "muir.labels" . | nindent 4 }}
+  name: {{ $name }}-scripts
+  {{- include "muir.metadata" (dict "root" $) | nindent 2 }}
 data: {{- $scripts | nindent 2 }}
 {{- range $component, $set := include "muir.sets" . | fromYaml }}
 {{- $isBroker := eq $component "broker" }}
@@ -17,7 +18,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ $set.name | quote }}
-  labels: {{- $labels | nindent 4 }}
+  {{- include "muir.metadata" (dict "root" $ "component" $component) | nindent 2 }}
 spec:
   maxUnavailable: 1
   selector:
@@ -28,57 +29,24 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $set.name | quote }}
-  labels: {{- $labels | nindent 4 }}
+  {{- include "muir.metadata" (dict "root" $ "component" $component) | nindent 2 }}
 spec:
-  serviceName: {{ $.Release.Name }}-nodes
+  serviceName: {{ $name }}-nodes
   replicas: {{ $set.replicas }}
   podManagementPolicy: Parallel  # No node is ready before a majority of the controllers runs.
   selector:
     matchLabels: {{- $labels | nindent 6 }}
   template:
     metadata:
-      labels: {{- $labels | nindent 8 }}
-      annotations:
-        muir/scripts: {{ sha256sum $scripts | quote }}
-        {{- if $.Values.metrics.enabled }}
-        prometheus.io/scrape: "true"
-        prometheus.io/port: "9404"
-        {{- end }}
+      labels: {{ merge (fromYaml $labels) ($.Values.podLabels | default dict) ($.Values.commonLabels | default dict) | toJson }}
+      {{- $scraping := ternary (dict "prometheus.io/scrape" "true" "prometheus.io/port" "9404") dict $.Values.metrics.enabled }}
+      annotations: {{ merge (dict "muir/scripts" (sha256sum $scripts)) ($.Values.podAnnotations | default dict) $scraping | toJson }}
     spec:
-      serviceAccountName: {{ $.Release.Name | quote }}
+      serviceAccountName: {{ include "muir.serviceAccount" $ | quote }}
       automountServiceAccountToken: {{ and $isBroker (not (empty $.Values.racks.nodeLabel)) }}
       enableServiceLinks: false  # A Service named kafka would add variables that begin with KAFKA_.
       terminationGracePeriodSeconds: {{ add $stopWait 300 }}
-      {{- with $.Values.pod }}
-      {{- toYaml . | nindent 6 }}
-      {{- end }}
-      {{- if not (hasKey $.Values.pod "securityContext") }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 1000
-        fsGroup: 1000
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
-      {{- end }}
-      {{- if not (hasKey $.Values.pod "affinity") }}
-      affinity:
-        podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels: {{- $labels | nindent 20 }}
-      {{- end }}
-      {{- with $.Values.racks.nodeLabel }}
-      topologySpreadConstraints:
-        - topologyKey: {{ . | quote }}
-          maxSkew: 1
-          whenUnsatisfiable: DoNotSchedule
-          labelSelector:
-            matchLabels: {{- $labels | nindent 14 }}
-      {{- end }}
+      {{- include "muir.pod" (dict "root" $ "labels" $labels) | nindent 6 }}
       containers:
         - name: muir
           image: {{ $.Values.image | default (printf "muir:%s" ($.Chart.AppVersion | default "latest")) | quote }}
@@ -92,7 +60,7 @@ spec:
             - name: POD_HOST
               value: $(POD_NAME).{{ include "muir.domain" $ }}
             - name: BOOTSTRAP_SERVER
-              value: {{ $.Release.Name }}.{{ $.Release.Namespace }}.svc:9092
+              value: {{ $name }}.{{ $.Release.Namespace }}.svc:9092
             - name: CLUSTER_ID
               value: {{ include "muir.clusterId" $ | quote }}
             - name: FIRST_NODE_ID
@@ -170,11 +138,14 @@ spec:
             {{- if $.Values.users.secret }}
             - {name: users, mountPath: /etc/muir/users}
             {{- end }}
+            {{- with $.Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         - name: run  # It has passwords and the key, so it is not on a disk.
           emptyDir: {medium: Memory}
         - name: scripts
-          configMap: {name: {{ $.Release.Name }}-scripts}
+          configMap: {name: {{ $name }}-scripts}
         {{- with $.Values.tls.secret }}
         - name: tls
           secret:
@@ -184,6 +155,9 @@ spec:
         {{- with $.Values.users.secret }}
         - name: users
           secret: {secretName: {{ . | quote }}}
+        {{- end }}
+        {{- with $.Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
   volumeClaimTemplates:
     - metadata:
