@@ -4,7 +4,7 @@ import re
 
 from harness.paths import ROOT
 
-SOURCE = ROOT / "server" / "process" / "version.h"
+SOURCE = ROOT / "server/process/start/version.h"
 CONSTANT = re.compile(r'kKafkaVersion = "((\d+\.\d+)\.\d+)"')
 
 

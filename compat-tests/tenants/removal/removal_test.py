@@ -169,7 +169,7 @@ class Removal(unittest.TestCase):
                               for block in re.findall(r"```sh\n(.*?)```", page.split("\n## ")[0], re.S))
 
         def shell(commands: str) -> str:
-            return subprocess.run(["sh", "-ec", f'must_muir() {{ "{muir_program()}" "$@"; }}\n{commands}'], cwd=site.folder, check=True,
+            return subprocess.run(["sh", "-ec", f'muir() {{ "{muir_program()}" "$@"; }}\n{commands}'], cwd=site.folder, check=True,
                                   stdout=subprocess.PIPE, text=True, timeout=SECONDS_MAX).stdout
 
         def write_as(user: str, password: str) -> None:
