@@ -6,6 +6,7 @@
 #include "server/broker/links/state/group_record_types.h"
 #include "server/coordinator/share_state/share_state_record.h"
 #include "server/coordinator/transaction/transaction_record.h"
+#include "server/metadata/image/topic_rules.h"
 #include "server/metadata/state/internal_topics.h"
 #include "server/tenancy/tenant/member_metadata.h"
 #include "server/tenancy/tenant/name_pattern.h"
@@ -31,7 +32,6 @@ using wire::EntityKind;
 
 constexpr std::size_t kDecodedBytesMax = 4 * kStateValueBytesMax;
 constexpr int kPatternsPerRecordMax = 1'000;  // Each is compiled.
-constexpr std::size_t kTopicNameBytesMax = 249;
 
 // Renames one key or value.
 class MessageRenamer final : public wire::EntityVisitor {
