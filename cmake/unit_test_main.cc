@@ -14,7 +14,8 @@ std::string filter_for(std::string_view folder) {
   for (int i = 0; i < all.total_test_suite_count(); ++i) {
     const testing::TestSuite& suite = *all.GetTestSuite(i);
     for (int j = 0; j < suite.total_test_count(); ++j) {
-      const std::string_view file = suite.GetTestInfo(j)->file();
+      std::string_view file = suite.GetTestInfo(j)->file();
+      while (file.starts_with("../")) file.remove_prefix(3);  // The compiler cache makes paths relative to the build.
       if (file.substr(0, file.rfind('/')) != folder) continue;
       filter.append(suite.name()).append(".").append(suite.GetTestInfo(j)->name()).append(":");
     }
