@@ -57,6 +57,19 @@ class Access(RegistryCase):
                 ("PUT", "/config/orders-value", {"compatibility": "NONE"}), ("PUT", "/config/:.__GLOBAL:", {"compatibility": "NONE"})):
             self.fails(writer.call(method, path, body), 40301)
         self.assertRegex(self.side.nodes[0].log.read_text(), r"(?=.*User:writer).*SchemaRegistry.*/subjects/orders-value/versions")
+        admin.add("public", '["Private"]', references=[reference])
+        self.allow("writer", "All", "public")
+        eventually("the permission", lambda: code_of(writer, "/subjects/public/versions/1") == 200)
+        self.fails(writer.call("GET", "/subjects/public/versions/1?format=resolved"), 40301, "private-value")
+        guess = {"schema": admin.get("/subjects/public/versions/1?format=resolved")["schema"]}
+        self.assertEqual(admin.must("POST", "/subjects/public", guess)["version"], 1)
+        self.fails(writer.call("POST", "/subjects/public", guess), 40403)
+        self.assertEqual(writer.must("POST", "/compatibility/subjects/public/versions/1?verbose=true", {"schema": '"int"'})["messages"],
+                         ["version 1 is not compatible; the reasons need the permission to read private-value"])
+        self.fails(writer.call("PUT", "/config/public-key", {"alias": "private-value"}), 40301, "private-value")
+        admin.must("PUT", "/config/public-key", {"alias": "private-value"})
+        self.fails(writer.call("GET", "/subjects/public-key/versions/1"), 40301, "private-value")
+        admin.must("DELETE", "/subjects/public")
         # A reverse proxy uses one connection for several users.
         for header, code in (basic("reader:reader:pw"), 40301), ("", 401), (basic("writer:writer:pw"), 200), (basic("writer:x"), 401):
             writer.headers["Authorization"] = header

@@ -55,7 +55,7 @@ class Api(RegistryCase):
             (42207, "POST", "/subjects/s/versions", request_for(ONE, id=7)),
                 (42208, "POST", "/subjects/a%00/versions", request_for(ONE)), (42208, "POST", "/subjects/:.c:/versions", request_for(ONE)),
                 (400, "PUT", "/config", b"{"), (400, "GET", "/subjects?limit=x", None), (404, "GET", "/other", None),
-                (404, "DELETE", "/config/", None), (404, "DELETE", "/subjects/s/versions/", None), (405, "PUT", "/subjects", {})):
+                (405, "DELETE", "/subjects/s/versions/", None), (405, "PUT", "/subjects", {})):
             with self.subTest(method=method, path=path):
                 self.fails(self.registry.call(method, path, body), code)
         self.assertEqual(self.side.end("_schemas"), 1)
@@ -101,7 +101,7 @@ class Api(RegistryCase):
             one, other = ({"type": "string", **dict.fromkeys(keys, 0.3)} for keys in ("xy", "yx"))
             added = self.registry.must("POST", f"/subjects/{kind}/versions?normalize=true", request_for(other, kind))
             self.assertEqual(self.registry.get(f"/schemas/ids/{added['id']}")["schema"], json.dumps(one, separators=(",", ":")))
-            self.fails(self.registry.call("POST", f"/subjects/{kind}", request_for(other, kind)), 40403)
+            self.assertEqual(self.registry.call("POST", f"/subjects/{kind}", request_for(other, kind))[0], 200 if kind == "AVRO" else 40403)
             self.assertEqual(self.registry.must("POST", f"/subjects/{kind}?normalize=true", request_for(other, kind))["id"], added["id"])
             self.registry.must("PUT", f"/config/{kind}", {"normalize": True})
             self.assertEqual(self.registry.add(kind, other, kind), added["id"])

@@ -32,6 +32,7 @@ class Commands(RegistryCase):
         self.muir("schema", "check", "part", file)
         file.write_text("message Part {}", "utf-16")
         self.assertIn("UTF-8", self.muir("schema", "check", "part", file, status=2))
+        self.assertIn("failed to read its JSON near byte", self.muir("schema", "check", "part", "-", given='{"type":"object",}', status=2))
         self.assertIn("--yes", self.muir("schema", "delete", "t-value", status=2))
         self.muir("schema", "delete", "t-value", "--yes")
         self.assertEqual(["t-value" in self.muir("schema", "list", *more) for more in ((), ("--deleted",))], [False, True])
@@ -72,7 +73,8 @@ class Commands(RegistryCase):
         registry.add("s", avro_record() | {"fields": fields[:1]}, id=7)
         registry.must("DELETE", "/mode")
         self.assertEqual(registry.add("s", avro_record() | {"fields": fields}), 8)
-        self.fails(registry.try_add("new", avro_record() | {"fields": fields}), 42201, "default")
+        self.assertEqual(registry.add("retries", avro_record() | {"fields": fields[:1]}), 7)
+        self.fails(registry.try_add("new", avro_record() | {"fields": fields[::-1]}), 42201, "default")
 
     def test_all_spellings_of_an_option_are_one_schema(self) -> None:
         registry = self.start()

@@ -3,11 +3,13 @@
 import itertools
 import json
 import pathlib
+import random
 from typing import Any
 
 import jsonschema
 
 from harness.fake_registry import framed
+from harness.registry import request_for
 from schemas.registry_case import PAYLOADS, RegistryCase
 from schemas.variation import FIRST_SEED, Choices
 
@@ -93,6 +95,57 @@ class JsonSchema(RegistryCase):
                     self.assertEqual(list(lost), [], f"\n{old}\n{new}")
         print(compatible, "compatible changes")
         self.assertGreater(compatible, 500)
+
+    def test_large_valid_records_pass(self) -> None:
+        def kinds(count: int, **more: object) -> list[dict[str, Any]]:
+            return [{"properties": {**more, "tag": {"const": f"k{number}"}}, "required": ["tag"]} for number in range(count)]
+
+        chance = random.Random(FIRST_SEED)
+        tree: dict[str, Any] = {"tag": "k0"}
+        for _ in range(40):
+            tree = {"inner": tree, "tag": "k4"}
+        for schema, good, bad in (
+                ({"items": {"oneOf": [{"const": number, "title": "t"} for number in range(5000)]}},
+                 chance.choices(range(5000), k=150_000), [-1]),
+                ({"items": {"anyOf": kinds(1000)}}, [{"tag": f"k{chance.randrange(1000)}"} for _ in range(50_000)], [{"tag": "x"}]),
+                ({"oneOf": kinds(5, inner={"$ref": "#"})}, tree, {"inner": tree, "tag": "k5"}),
+                ({"items": {"pattern": "^[a-z ]{1,2000}$"}}, ["a " * 1000] * 400, ["a" * 2001]),
+                ({"items": {"pattern": r"^\p{Lu}\p{L}{1,49}$"}}, ["Z" + "ë" * 49] * 3000, ["zoë"])):
+            self.assertEqual(self.validity(schema, [good, bad]), [True, False], str(schema)[:100])
+
+    def test_long_unions_have_the_verdicts_of_the_package(self) -> None:
+        for seed in range(FIRST_SEED, FIRST_SEED + 100):
+            chance = random.Random(seed)
+            constants = [chance.choice(({"const": one}, {"enum": [one, chance.choice(DOCUMENTS)]})) for one in chance.sample(SCALARS, 9)]
+            tagged = [{"properties": {"a": one}, "required": chance.choice(([], ["a"])), "type": "object"} for one in constants]
+            other = generate(Choices(seed), "xxxx")
+            schema = {chance.choice(("oneOf", "anyOf")): [other, *chance.choice((constants, tagged))]}
+            self.assertEqual(self.validity(schema, DOCUMENTS), list(map(jsonschema.Draft7Validator(schema).is_valid, DOCUMENTS)), schema)
+
+    def test_patterns_have_the_dialect_of_javascript(self) -> None:
+        for pattern, good, bad in ((r"^\s[\s-]$", "\u00a0\v", "a-"), (r"^\S+$", "é", "\u2003"), ("^a[^]b$", "a\nb", "ab"),
+                                   ("^[]a]$", "]", "b"), (r"^(?<year>\d{4})$", "2026", "26"), ("^.{3,}$", "ééé", "éé"),
+                                   (r"^\ud83d\ude00\u{e9}\u00e9\cJ$", "😀éé\n", "é"),
+                                   (r"^\p{Script=Greek}{2}$", "αβ", "αβγ"), (r"^[\p{L} ]{1,50}$", "Zoë E", "1")):
+            self.assertEqual(self.validity({"pattern": pattern}, [good, bad]), [True, False], pattern)
+
+    def test_a_pattern_that_cannot_be_checked_is_named_and_rejects_nothing(self) -> None:
+        ahead = {"pattern": "^(?!x)"}
+        for schema in (ahead, {"not": ahead}, {"oneOf": [ahead, {"minLength": 1}]}, {"if": ahead, "then": False},
+                       {"pattern": r"^[\ud800-\udbff]"}):
+            for path in "/compatibility/subjects/t-value/versions", "/subjects/t-value/versions":
+                (warning,) = self.registry.must("POST", path, request_for(schema | {"maxLength": 1}, "JSON"))["warnings"]
+                self.assertIn("cannot check this pattern: ^", warning)
+            self.assertEqual(self.validity(schema | {"maxLength": 1}, ["x", "xx"]), [True, False], schema)
+
+    def test_a_union_with_default_tags_gains_kinds_and_properties(self) -> None:
+        def union(kinds: str, **more: object) -> dict[str, Any]:
+            return {"oneOf": [{"$ref": f"#/$defs/{kind}"} for kind in kinds],
+                    "$defs": {kind: closed(kind={"const": kind, "default": kind}, **more) for kind in kinds}}
+
+        for wider in union("a"), union("ab"), union("abc"), union("abc", note={"type": "string"}):
+            self.registry.add("s", wider, "JSON")
+        self.assertTrue(self.registry.problems("s", union("ab", note={"type": "string"}), "JSON"))
 
     def test_each_wider_schema_is_compatible_and_its_reverse_is_not(self) -> None:
         text, null = {"type": "string"}, {"type": "null"}

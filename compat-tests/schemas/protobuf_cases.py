@@ -81,6 +81,30 @@ class Protobuf(RegistryCase):
                     self.assertEqual(self.registry.get(f"/subjects/{subject}/versions/1?format=serialized")["schema"], served)
                 self.assertEqual(self.compile(self.registry.get(f"/subjects/{name}/versions/1")["schema"])[-1], expected)
 
+    def test_all_of_descriptor_proto_is_known(self) -> None:
+        def names_in(scope: str, messages: Any) -> list[str]:
+            return [name for one in messages for full in [f"{scope}.{one.name}"]
+                    for name in (full, *(f"{full}.{inner.name}" for inner in one.enum_type), *names_in(full, one.nested_type))]
+
+        names = names_in("google.protobuf", self.compile('import "google/protobuf/descriptor.proto";')[0].message_type)
+        fields = " ".join(f"optional {name} f{number} = {number};" for number, name in enumerate(names, 1))
+        text = f'syntax = "proto2"; import "google/protobuf/descriptor.proto"; message M {{ {fields} }}'
+        number, file = self.registry.add("t-value", text, "PROTOBUF"), self.compile(SAMPLES["new"])[-1]
+        self.side.create_topic("t", configs=PAYLOADS)
+        key = f"f{names.index(file.DESCRIPTOR.full_name) + 1}"
+        record = self.class_of(text, "M")()
+        getattr(record, key).MergeFromString(file.SerializeToString())
+        self.assertEqual(self.rejected("t", [framed(number, b"\0" + record.SerializeToString())]), {})
+        self.assertEqual(json_format.ParseDict(json.loads(self.muir("consume", "-t", "t", "-e", "--decode"))[key], type(file)()), file)
+
+    def test_an_imported_message_may_move_to_another_package(self) -> None:
+        codes = []
+        for package, kind in ("a", "int32"), ("b", "int64"), ("c", "string"):
+            self.registry.add(package, f"package {package}; message Part {{ optional {kind} n = 1; }}", "PROTOBUF")
+            codes.append(self.registry.try_add("s", f'import "p.proto"; message M {{ optional {package}.Part p = 1; }}', "PROTOBUF",
+                                               references=[{"name": "p.proto", "subject": package, "version": 1}])[0])
+        self.assertEqual(codes, [200, 200, 40901])
+
     def test_it_accepts_what_protoc_accepts(self) -> None:
         chance, accepted = random.Random(FIRST_SEED), 0
         # Custom options are not checked, so the samples lose them.

@@ -7,7 +7,7 @@ import uuid
 from typing import Any
 
 from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
-from confluent_kafka.schema_registry import SchemaRegistryClient, SchemaRegistryError, header_schema_id_serializer
+from confluent_kafka.schema_registry import Schema, SchemaReference, SchemaRegistryClient, SchemaRegistryError, header_schema_id_serializer
 from confluent_kafka.schema_registry.avro import AvroDeserializer, AvroSerializer
 from confluent_kafka.schema_registry.json_schema import JSONDeserializer, JSONSerializer
 from confluent_kafka.schema_registry.protobuf import ProtobufDeserializer, ProtobufSerializer
@@ -72,6 +72,25 @@ class Python(RegistryCase):
             for kind in "avro", "protobuf", "json":
                 self.evolve(kind, kind, {})
                 self.evolve(kind, f"{kind}-header", {"schema.id.serializer": header_schema_id_serializer, "normalize.schemas": True})
+
+    def test_serializers_that_do_not_register_find_schemas_with_references(self) -> None:
+        self.start()
+        url, record = {"url": f"http://{self.side.bootstrap}"}, {"part": {"a": 1}}
+        self.registry.add("avro-part", avro_record("Part", a="int"))
+        self.registry.add("json-part", {"$id": "part.json", "required": ["a"]}, "JSON")
+        avro = Schema(json.dumps(avro_record(part="Part")), "AVRO", [SchemaReference("Part", "avro-part", 1)])
+        whole = Schema(json.dumps({"title": "é", "properties": {"part": {"$ref": "part.json"}}}), "JSON",
+                       [SchemaReference("part.json", "json-part", 1)])
+        for settings in {}, {"auto.register.schemas": False}, {"auto.register.schemas": False, "use.latest.version": True}:
+            client = SchemaRegistryClient(url)
+            inlined = json.dumps(avro_record(part=avro_record("Part", a="int")))
+            for topic, serialize, deserialize, value in (
+                    *(("avro", AvroSerializer(client, one, conf=settings), AvroDeserializer(client), record) for one in (avro, inlined)),
+                    ("json", JSONSerializer(whole, client, conf=settings), JSONDeserializer(None, schema_registry_client=client), record),
+                    ("protobuf", *serializers("protobuf", client, VERSIONS[0], settings))):
+                context = SerializationContext(topic, MessageField.VALUE)
+                self.assertEqual(deserialize(serialize(value, context), context), value)
+                self.assertEqual(self.registry.get(f"/subjects/{topic}-value/versions"), [1])
 
     def test_logical_types_are_written_and_read_as_by_the_library(self) -> None:
         self.start()

@@ -1,6 +1,8 @@
+#include <ranges>
 #include <set>
 
 #include "server/registry/registry_request.h"
+#include "server/registry/schema_metadata.h"
 #include "server/schemas/logical_values.h"
 #include "wire/base/java_integer.h"
 
@@ -13,7 +15,7 @@ namespace json = boost::json;
 // A client that knows no contexts finds an id in the one that has its subject.
 RegistryState::Range versions_with_id(RegistryRequest& request) {
   const std::int32_t id = parse_java_integer<std::int32_t>(request.names.front()).value_or(-1);
-  const std::string subject = qualified_subject(request.parameter("subject"), request.context);
+  const std::string subject = request.state.target_of(qualified_subject(request.parameter("subject"), request.context));
   const RegistryState::Range found = request.state.with_id(context_of(subject), id);
   if (!found.empty() || subject.empty() || !context_of(subject).empty()) return found;
   for (const auto& [context, highest] : request.state.contexts()) {
@@ -129,6 +131,21 @@ json::value get_version(RegistryRequest& request) {
   return request.response_of(request.version_in_path(request.subject(SubjectAccess::read), request.flag("deleted")));
 }
 
+// The parameters `key` and `value` may be repeated, and arrive joined by commas.
+json::value get_latest_with_metadata(RegistryRequest& request) {
+  const auto versions = request.existing_versions_of(request.subject(SubjectAccess::read), request.flag("deleted"));
+  for (const StoredSchemaPtr& one : std::views::reverse(versions)) {
+    if (one->metadata.empty()) continue;
+    std::string values;
+    for (const auto key : std::views::split(request.parameter("key"), ',')) {
+      request.spend(100 + 16 * one->metadata.size());
+      values += metadata_property(one->metadata, {key.begin(), key.end()}) + ',';
+    }
+    if (values.empty() || values == std::string(request.parameter("value")) + ',') return request.response_of(one);
+  }
+  reject_call(RegistryCode::no_schema, "Schema not found");
+}
+
 json::value list_referrers(RegistryRequest& request) {
   const StoredSchemaPtr schema = request.version_in_path(request.subject(SubjectAccess::read), true);
   std::set<std::int32_t> ids;
@@ -166,10 +183,7 @@ constexpr RegistryRoute kReadingRoutes[] = {
     {"GET", "subjects/*/versions/*", get_version},
     {"GET", "subjects/*/versions/*/schema", [](RegistryRequest& request) { return get_version(request).at("schema"); }},
     {"GET", "subjects/*/versions/*/referencedby", list_referrers},
-    {"GET", "subjects/*/metadata",
-     [](RegistryRequest&) -> json::value {
-       reject_call(RegistryCode::not_permitted, "A look-up by metadata is not supported");
-     }},
+    {"GET", "subjects/*/metadata", get_latest_with_metadata},
     {"GET", "contexts", list_contexts},
     {"GET", "v1/metadata/id", describe_scope},
     {"GET", "v1/metadata/version",

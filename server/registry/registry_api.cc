@@ -16,8 +16,7 @@ using Segments = std::span<const std::string>;
 // Removes the prefix /contexts/NAME, and a final slash.
 Segments route_of(const RegistryCall& call) {
   Segments path = call.path;
-  if (!path.empty() && path.back().empty() && (path.size() < 2 || call.method == "GET"))
-    path = path.first(path.size() - 1);
+  if (!path.empty() && path.back().empty()) path = path.first(path.size() - 1);
   return path.subspan(path.size() > 2 && path.front() == "contexts" ? 2 : 0);
 }
 

@@ -23,11 +23,13 @@ RegistryCall fuzzed_call(FuzzedDataProvider& input) {
     call.path.push_back(
         segment != "*" ? segment : changed_text(input, input.PickValueInArray({"1", "latest", "t-value", ":.c:1"})));
   }
-  call.query[input.PickValueInArray({"permanent", "deleted", "force", "normalize", "subject", "subjectPrefix",
-                                     "limit"})] = changed_text(input, "true");
+  call.query[input.PickValueInArray({"permanent", "deleted", "force", "normalize", "subject", "subjectPrefix", "limit",
+                                     "key"})] = changed_text(input, "true");
   call.body = changed_text(
       input, input.PickValueInArray(
                  {R"({"schema":"\"int\"","mode":"IMPORT","compatibility":"NONE"})",
+                  R"({"alias":"1","validateFields":true,"defaultMetadata":{"properties":{"confluent:reserved":"a"}}})",
+                  R"({"version":-1,"ruleSet":{"domainRules":[{"name":"a"}]},"metadata":{"properties":{"a":"1"}}})",
                   R"({"schema":"\"long\"","id":1,"version":2,"metadata":{}})",
                   R"({"schema":"{}","schemaType":"JSON","references":[{"name":"a","subject":"1","version":1}]})"}));
   return call;

@@ -1,6 +1,7 @@
 #include "server/registry/registry_request.h"
 
 #include <algorithm>
+#include <set>
 
 #include "server/schemas/json_text.h"
 #include "wire/base/java_integer.h"
@@ -71,16 +72,24 @@ void RegistryRequest::require(SubjectAccess access, const std::string& subject) 
                 subject.empty() ? "cluster" : "topic of the subject ", subject);
 }
 
-std::string RegistryRequest::subject(SubjectAccess access, bool is_of_setting) {
-  const std::string_view given = names.empty() ? "" : names.front();
+std::string RegistryRequest::checked_name(std::string_view given, std::string_view in_context,
+                                          bool may_be_context) const {
   const auto is_control = [](char c) { return static_cast<unsigned char>(c) < ' ' || c == 0x7f; };
-  std::string full = qualified_subject(given.substr(0, 2 * kSubjectBytesMax), context);
-  const bool is_context = context_of(full) == full;
+  std::string full = qualified_subject(given.substr(0, 2 * kSubjectBytesMax), in_context);
   if (std::max(given.size(), full.size()) > kSubjectBytesMax || !wire::is_valid_utf8(full) ||
-      std::ranges::any_of(full, is_control) || (is_context && !is_of_setting))
+      std::ranges::any_of(full, is_control) || (context_of(full) == full && !may_be_context))
     reject_call(RegistryCode::invalid_subject, "A subject has 1 to {} bytes of UTF-8 without control characters",
                 kSubjectBytesMax);
+  return full;
+}
+
+std::string RegistryRequest::subject(SubjectAccess access, bool is_of_setting) {
+  std::string full = checked_name(names.empty() ? "" : names.front(), context, is_of_setting);
+  const bool is_context = context_of(full) == full;
   if (!is_context || access != SubjectAccess::read) require(access, is_context ? "" : full);
+  if (is_of_setting || state.target_of(full) == full) return full;
+  full = checked_name(state.target_of(full), "", false);
+  require(access, full);
   return full;
 }
 
@@ -116,11 +125,15 @@ bool RegistryRequest::is_listed(const StoredSchema& schema) const {
   return flag("deletedOnly") ? schema.is_deleted : !schema.is_deleted || flag("deleted");
 }
 
+RegistryRequest::Json RegistryRequest::setting(std::string_view type, std::string_view scope) {
+  spend(16 * state.setting_bytes(type, scope));
+  return state.setting(type, scope);
+}
+
 boost::json::object RegistryRequest::config_of(const std::string& subject) {
-  leave_shard();
   boost::json::object config{{"compatibilityLevel", "BACKWARD"}};
   for (const std::string_view scope : {kAllContexts, context_of(subject), std::string_view(subject)}) {
-    const Json own = state.setting("CONFIG", scope);
+    const Json own = setting("CONFIG", scope);
     if (!own.is_object()) continue;
     for (const auto& member : own.get_object())
       if (!member.value().is_null() && member.key() != "subject") config[member.key()] = member.value();
@@ -129,16 +142,16 @@ boost::json::object RegistryRequest::config_of(const std::string& subject) {
 }
 
 std::string RegistryRequest::mode_of(const std::string& subject) {
-  leave_shard();
   std::string mode = "READWRITE";
   for (const std::string_view scope : {kAllContexts, context_of(subject), std::string_view(subject)}) {
-    const Json own = state.setting("MODE", scope);
+    const Json own = setting("MODE", scope);
     if (mode != "READONLY_OVERRIDE" && own.is_object()) mode = json_members::text(own, "mode");
   }
   return mode;
 }
 
 void RegistryRequest::require_writable(const std::string& subject) {
+  leave_shard();
   if (const std::string mode = mode_of(subject); mode != "READWRITE" && mode != "IMPORT")
     reject_call(RegistryCode::not_permitted, "{} is in the mode {}",
                 subject.empty() ? "The registry" : "Subject " + subject, mode);
@@ -156,16 +169,34 @@ std::string RegistryRequest::digest_of(const StoredSchemaPtr& schema, PayloadSch
   return parsed_.digest(state, schema, form, spent_bytes_);
 }
 
+std::string RegistryRequest::unreadable_reference(const StoredSchema& schema) {
+  std::set<const StoredSchema*> seen;
+  for (std::vector<const StoredSchema*> waiting{&schema}; !waiting.empty();) {
+    const StoredSchema& one = *waiting.back();
+    waiting.pop_back();
+    for (const SchemaReference& reference : one.references) {
+      const std::string target = qualified_subject(reference.subject, context_of(one.subject));
+      if (!may(SubjectAccess::read, target)) return target;
+      if (const auto found = state.find(target, reference.version); found && seen.insert(found.get()).second)
+        waiting.push_back(found.get());
+    }
+  }
+  return "";
+}
+
 boost::json::object RegistryRequest::response_of(const StoredSchemaPtr& schema) {
   spend(schema->memory_bytes());
   boost::json::object out = schema->to_response();
   if (schema->is_deleted) out["deleted"] = true;
-  if (schema->type != "PROTOBUF" || parameter("format") != "serialized") return out;
+  const bool is_resolved = schema->type == "AVRO" && !schema->references.empty() && parameter("format") == "resolved";
+  if (!is_resolved && (schema->type != "PROTOBUF" || parameter("format") != "serialized")) return out;
+  if (const std::string hidden = is_resolved ? unreadable_reference(*schema) : ""; !hidden.empty())
+    require(SubjectAccess::read, hidden);
   const auto parsed = parse(schema);
   if (!parsed)
     reject_call(RegistryCode::invalid_schema, "The stored schema {} cannot be parsed: {}", schema->id,
                 parsed.error().message);
-  out["schema"] = (*parsed)->text(PayloadSchema::Form::serialized);
+  out["schema"] = (*parsed)->text(is_resolved ? PayloadSchema::Form::resolved : PayloadSchema::Form::serialized);
   return out;
 }
 

@@ -23,10 +23,13 @@ class RegistryRequest {
   Json page_of(boost::json::array all) const;  // Applies `offset` and `limit`.
 
   // Returns the subject in the path, after checking it and the permission.  A context alone is a subject only for
-  // settings.
+  // settings.  Except for them, an alias stands for its target, and both need the permission.
   std::string subject(SubjectAccess access, bool is_of_setting = false);
+  std::string checked_name(std::string_view given, std::string_view in_context, bool may_be_context) const;
   bool may(SubjectAccess access, const std::string& subject);
   void require(SubjectAccess access, const std::string& subject);
+  // Returns a subject that the schema refers to, also indirectly, and that the caller may not read.  Empty if none.
+  std::string unreadable_reference(const StoredSchema& schema);
 
   Versions versions_of(const std::string& subject, bool with_deleted);
   Versions existing_versions_of(const std::string& subject, bool with_deleted);  // At least one.
@@ -53,6 +56,8 @@ class RegistryRequest {
   RegistryDecision decision;
 
  private:
+  Json setting(std::string_view type, std::string_view scope);
+
   ParsedSchemas& parsed_;
   const RegistryCall& call_;
   std::size_t spent_bytes_ = 0;

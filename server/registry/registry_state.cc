@@ -69,6 +69,16 @@ boost::json::value RegistryState::setting(std::string_view type, std::string_vie
   return found == nullptr ? boost::json::value() : read_json_text(**found);
 }
 
+std::size_t RegistryState::setting_bytes(std::string_view type, std::string_view subject) const {
+  const auto* const found = settings_.find(std::string(type).append(subject));
+  return found == nullptr ? 0 : (*found)->size();
+}
+
+const std::string& RegistryState::target_of(const std::string& subject) const {
+  const std::string* const target = aliases_.find(subject);
+  return target == nullptr ? subject : *target;
+}
+
 std::int32_t RegistryState::highest_id(std::string_view context) const {
   const std::int32_t* const found = highest_ids_.find(context);
   return found == nullptr ? 0 : *found;
@@ -86,6 +96,7 @@ void RegistryState::apply(const RegistryRecord& record) {
   if ((record.value && !value.is_object()) || subject.size() > kStoredSubjectBytesMax) return;
   if (type == "SCHEMA") apply_schema(subject, json_members::integer<std::int32_t>(key, "version").value_or(0), value);
   if (type == "CONFIG" || type == "MODE") apply_setting(type + subject, record.value);
+  if (type == "CONFIG") apply_alias(subject, json_members::text(value, "alias"));
   if (type == "DELETE_SUBJECT" && record.value)
     apply_deletion(subject, json_members::integer(value, "version").value_or(0));
   if (type == "CLEAR_SUBJECT" && record.value) apply_clearing(subject);
@@ -138,6 +149,12 @@ void RegistryState::apply_setting(const std::string& key, const std::optional<st
   if (!value) return;
   settings_.set(key, Cow<std::string>(*value));
   memory_bytes_ += kSettingBytes + key.size() + value->size();
+}
+
+void RegistryState::apply_alias(const std::string& subject, std::string_view alias) {
+  aliases_.erase(subject);
+  if (!alias.empty() && alias.size() <= kStoredSubjectBytesMax && context_of(subject) != subject)
+    aliases_.set(subject, qualified_subject(alias, context_of(subject)));
 }
 
 void RegistryState::note_id(std::string_view context, std::int32_t id) {

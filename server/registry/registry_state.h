@@ -44,6 +44,10 @@ class RegistryState {
 
   // Returns the subject's own value of CONFIG or MODE, or null.  The empty subject has the global one.
   boost::json::value setting(std::string_view type, std::string_view subject) const;
+  std::size_t setting_bytes(std::string_view type, std::string_view subject) const;
+
+  // Returns the subject for which this one is an alias, or itself.
+  const std::string& target_of(const std::string& subject) const;
 
   std::int32_t highest_id(std::string_view context) const;
   const BucketMap<std::string, std::int32_t>& contexts() const { return highest_ids_; }
@@ -59,12 +63,14 @@ class RegistryState {
   void apply_deletion(const std::string& subject, std::int64_t version_max);
   void apply_clearing(const std::string& subject);
   void apply_setting(const std::string& key, const std::optional<std::string>& value);
+  void apply_alias(const std::string& subject, std::string_view alias);
   void note_id(std::string_view context, std::int32_t id);
   void update(const StoredSchemaPtr& schema, bool is_added);
 
   Index versions_, ids_, guids_, referrers_;
   BucketMap<std::string, Cow<std::string>> settings_;  // By type and subject.
-  BucketMap<std::string, std::int32_t> highest_ids_;   // By context.
+  BucketMap<std::string, std::string> aliases_;
+  BucketMap<std::string, std::int32_t> highest_ids_;  // By context.
   std::size_t memory_bytes_ = 0;
   std::size_t work_done_ = 0;
 };

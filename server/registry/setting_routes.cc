@@ -17,10 +17,11 @@ constexpr std::string_view kLevels[] = {
 constexpr std::string_view kPolicies[] = {"STRICT", "LENIENT"};
 constexpr std::string_view kModes[] = {"READWRITE", "READONLY", "READONLY_OVERRIDE", "IMPORT", "FORWARD"};
 constexpr std::pair<std::string_view, json::kind> kConfigMembers[] = {
-    {"normalize", json::kind::bool_},        {"validateFields", json::kind::bool_},
-    {"validateRules", json::kind::bool_},    {"compatibilityGroup", json::kind::string},
-    {"defaultMetadata", json::kind::object}, {"overrideMetadata", json::kind::object},
-    {"defaultRuleSet", json::kind::object},  {"overrideRuleSet", json::kind::object}};
+    {"normalize", json::kind::bool_},          {"validateFields", json::kind::bool_},
+    {"validateRules", json::kind::bool_},      {"compatibilityGroup", json::kind::string},
+    {"validateNewSchemas", json::kind::bool_}, {"alias", json::kind::string},
+    {"defaultMetadata", json::kind::object},   {"overrideMetadata", json::kind::object},
+    {"defaultRuleSet", json::kind::object},    {"overrideRuleSet", json::kind::object}};
 
 std::string_view chosen_word(const json::object& body, std::string_view key, std::span<const std::string_view> words,
                              RegistryCode code) {
@@ -55,7 +56,15 @@ json::value get_config(RegistryRequest& request) {
 json::value put_config(RegistryRequest& request) {
   const std::string subject = request.subject(SubjectAccess::configure, true);
   json::object body = request.body(), changes;
-  if (!json_members::text(body, "alias").empty()) reject_call(RegistryCode::not_permitted, "Aliases are not supported");
+  if (const std::string_view alias = json_members::text(body, "alias"); !alias.empty()) {
+    if (context_of(subject) == subject) reject_call(RegistryCode::not_permitted, "Only a subject can be an alias");
+    const std::string target = request.checked_name(alias, context_of(subject), false);
+    if (context_of(subject).empty() && !context_of(target).empty())
+      reject_call(RegistryCode::not_permitted,
+                  "An alias cannot leave the default context, because the ids in records would mean other schemas to "
+                  "validation and to the tools");
+    request.require(SubjectAccess::read, target);
+  }
   for (const auto& [key, kind] : kConfigMembers) {
     if (body[key].is_null()) continue;
     if (body[key].kind() != kind) reject_call(RegistryCode::bad_request, "\"{}\" has the wrong type", key);
@@ -91,6 +100,7 @@ json::value get_mode(RegistryRequest& request) {
 json::value put_mode(RegistryRequest& request) {
   const std::string subject = request.subject(SubjectAccess::configure, true);
   const std::string_view mode = chosen_word(request.body(), "mode", kModes, RegistryCode::invalid_mode);
+  request.leave_shard();
   if (request.mode_of(subject) != "IMPORT" && mode == "IMPORT" && !request.flag("force")) {
     for (const auto& [key, one] :
          context_of(subject) == subject ? request.state.with_prefix(subject) : request.state.versions_of(subject))

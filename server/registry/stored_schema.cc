@@ -32,7 +32,8 @@ StoredSchema StoredSchema::from_json(const boost::json::object& object) {
   constexpr std::string_view kKnown[] = {"subject",    "version",  "id",      "guid",    "schemaType", "schema",
                                          "references", "metadata", "ruleSet", "deleted", "offset",     "ts"};
   const auto number = [](const auto& in, std::string_view key) {
-    return json_members::integer<std::int32_t>(in, key).value_or(0);
+    const boost::json::value* const member = json_members::find(in, key);
+    return static_cast<std::int32_t>(member == nullptr ? 0 : json_integer(*member, INT32_MIN, INT32_MAX).value_or(0));
   };
   const auto text_of = [](const auto& in, std::string_view key) { return std::string(json_members::text(in, key)); };
   StoredSchema schema{

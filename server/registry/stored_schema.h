@@ -21,7 +21,7 @@ struct SchemaReference {
 
 // One version of a subject, or a schema in a request.
 struct StoredSchema {
-  // Ignores members of the wrong type.
+  // Ignores members of the wrong type.  A number may be in a string.
   static StoredSchema from_json(const boost::json::object& object);
 
   boost::json::object to_response() const;

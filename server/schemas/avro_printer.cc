@@ -11,7 +11,7 @@ namespace {
 // Prints a schema as Apache Avro's Java library does, because registries compare that text.
 class AvroPrinter {
  public:
-  explicit AvroPrinter(bool normalizes) : normalizes_(normalizes) {}
+  AvroPrinter(bool normalizes, bool resolves) : normalizes_(normalizes), resolves_(resolves) {}
 
   boost::json::value print(const AvroType& type, std::string_view space) {
     using Kind = AvroType::Kind;
@@ -20,12 +20,16 @@ class AvroPrinter {
       for (const AvroType* const part : type.parts) branches.push_back(print(*part, space));
       return branches;
     }
-    if (type.is_named() && (type.is_of_reference || !printed_.insert(&type).second))
+    // The types of references may form a chain of any length.
+    const bool stays_outside = type.is_of_reference && (!resolves_ || depth_ > kSchemaDepthMax);
+    if (type.is_named() && (stays_outside || !printed_.insert(&type).second))
       return boost::json::value(relative_name(type.name, space));
     boost::json::object out;
     out["type"] = type.is_named() ? json_members::text(*type.source, "type") : type.kind_name();
+    ++depth_;
     if (type.is_named()) add_definition(type, space, out);
     if (!type.parts.empty()) out[type.kind == Kind::array ? "items" : "values"] = print(*type.parts.front(), space);
+    --depth_;
     add_properties(*type.source,
                    {"doc", "fields", "items", "name", "namespace", "size", "symbols", "values", "aliases"}, out);
     std::vector<std::string> aliases;
@@ -102,14 +106,16 @@ class AvroPrinter {
     return normalizes_ ? read_json_text(print_json(value, JsonOrder::sorted)) : value;
   }
 
-  const bool normalizes_;
+  const bool normalizes_, resolves_;
+  int depth_ = 0;
   std::set<const AvroType*> printed_;
 };
 
 }  // namespace
 
 std::string AvroSchema::text(Form form) const {
-  return print_json(AvroPrinter(form == Form::normalized).print(*root_, ""));
+  return print_json(
+      AvroPrinter(form == Form::normalized || form == Form::resolved, form == Form::resolved).print(*root_, ""));
 }
 
 }  // namespace muir::server

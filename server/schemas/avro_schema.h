@@ -74,6 +74,9 @@ class AvroSchema final : public PayloadSchema {
   std::string_view format() const override { return "avro"; }
   std::string text(Form form) const override;
   std::string_view record_name(ByteView payload) const override;
+  bool has_field(std::string_view name) const override {
+    return root_->kind == AvroType::Kind::record && root_->indexes.contains(name);
+  }
 
  private:
   void validate(ByteView payload) const override;

@@ -286,7 +286,15 @@ class JsonComparison {
       const bool may_be_recursive = (possible_types(one, path) & possible_types(other, path)) == JsonRule::kObject;
       return !may_be_recursive && are_disjoint(one, other, path / "", JsonRule::kAnyType);
     };
-    return std::ranges::any_of(reader->required, differs) || std::ranges::any_of(writer->required, differs);
+    // Pydantic gives the tag of a union a default instead of requiring it.
+    const auto has_other_tag = [&](const auto& property) {
+      out_.budget.spend();
+      const auto& [name, tag] = property;
+      const auto other = tag->has_default && tag->values ? reader->properties.find(name) : reader->properties.end();
+      return other != reader->properties.end() && other->second->values && excludes_values(other->second, tag);
+    };
+    return std::ranges::any_of(reader->required, differs) || std::ranges::any_of(writer->required, differs) ||
+           (!is_exact_ && std::ranges::any_of(writer->properties, has_other_tag));
   }
 
   Comparison& out_;

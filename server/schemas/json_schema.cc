@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include <re2/re2.h>
-
 #include "server/schemas/json_locations.h"
 #include "server/schemas/json_text.h"
 #include "wire/codec/json_members.h"
@@ -17,15 +15,61 @@ constexpr std::pair<std::string_view, unsigned> kJsonTypes[] = {
     {"integer", JsonRule::kInteger}, {"string", JsonRule::kString},   {"array", JsonRule::kArray},
     {"object", JsonRule::kObject}};
 
-// RE2 spells \u00e9 as \x{00e9}.
-std::string in_re2_syntax(std::string_view pattern) {
-  std::string out;
-  for (std::size_t size = 0; !pattern.empty(); pattern.remove_prefix(std::min(size, pattern.size()))) {
-    const bool is_code = pattern.starts_with("\\u");
-    size = is_code ? 6 : pattern.starts_with('\\') ? 2 : 1;
-    out += is_code ? fmt::format("\\x{{{}}}", pattern.substr(2, 4)) : std::string(pattern.substr(0, size));
+constexpr std::size_t kIndexedBranchesMin = 8, kReferenceStepsMax = 4;
+
+// Returns `rule` or a target of its $ref, if that has `wanted`.
+const JsonRule* rule_with(const JsonRule* rule, const auto& wanted) {
+  for (std::size_t step = 0; rule != nullptr && step < kReferenceStepsMax; ++step) {
+    if (wanted(*rule)) return rule;
+    rule = rule->all_of.empty() ? nullptr : rule->all_of.front();
   }
-  return out;
+  return nullptr;
+}
+
+// Returns the rule with the constants that `branch` allows, for the value or for this property of it.
+const JsonRule* constants_of(const JsonRule* branch, std::optional<std::string_view> property) {
+  if (property) {
+    branch = rule_with(branch, [&](const JsonRule& one) { return one.properties.contains(*property); });
+    if (branch != nullptr) branch = branch->properties.at(*property);
+  }
+  return rule_with(branch, [](const JsonRule& one) { return one.values.has_value(); });
+}
+
+// The best index leaves the fewest branches for a value.  `entries_left` limits the work and the memory for a schema.
+std::unique_ptr<JsonRule::BranchIndex> index_branches(const JsonRule::List& branches, std::size_t& entries_left) {
+  if (branches.size() < kIndexedBranchesMin) return nullptr;
+  std::vector<std::optional<std::string_view>> properties{std::nullopt};
+  if (const JsonRule* const last =
+          rule_with(branches.back(), [](const JsonRule& one) { return !one.properties.empty(); }))
+    for (const auto& [name, rule] : last->properties) {
+      if (entries_left == 0) return nullptr;
+      --entries_left;
+      if (constants_of(rule, std::nullopt) != nullptr) properties.emplace_back(name);
+    }
+  std::unique_ptr<JsonRule::BranchIndex> best;
+  std::size_t fewest = branches.size();
+  for (const auto& property : properties) {
+    auto index = std::make_unique<JsonRule::BranchIndex>(JsonRule::BranchIndex{property});
+    std::size_t most = 0;
+    for (const JsonRule* const branch : branches) {
+      const JsonRule* const constants = constants_of(branch, property);
+      const std::size_t entries = 1 + (constants == nullptr ? 0 : constants->values->size());
+      if (entries > entries_left) return best;
+      entries_left -= entries;
+      if (constants == nullptr) {
+        index->others.push_back(branch);
+        continue;
+      }
+      for (const auto& [text, value] : *constants->values) {
+        index->by_value[text].push_back(branch);
+        most = std::max(most, index->by_value[text].size());
+      }
+    }
+    if (most + index->others.size() >= fewest) continue;
+    fewest = most + index->others.size();
+    best = std::move(index);
+  }
+  return best;
 }
 
 }  // namespace
@@ -47,6 +91,11 @@ class JsonSchema::Compiler {
       compile(*rules_.at(source_));
     }
     for (const JsonRule& rule : schema_.rules_) check_progress(&rule, {});
+    std::size_t entries_left = 5 * kRulesMax;
+    for (JsonRule& rule : schema_.rules_) {
+      rule.any_of_index = index_branches(rule.any_of, entries_left);
+      rule.one_of_index = index_branches(rule.one_of, entries_left);
+    }
   }
 
  private:
@@ -123,20 +172,17 @@ class JsonSchema::Compiler {
   }
 
   const JsonPattern* pattern_of(std::string_view text) {
-    constexpr std::size_t kTextBytesMax = 4000;
-    const auto [at, is_new] = schema_.patterns_.try_emplace(text, JsonPattern{text});
+    const auto [at, is_new] = schema_.patterns_.try_emplace(text, text, large_patterns_ < kLargePatternsMax);
+    const JsonPattern& pattern = at->second;
     if (schema_.patterns_.size() > kPatternsMax) reject_schema("it has more than {} patterns", kPatternsMax);
-    if (!is_new || text.size() > kTextBytesMax) return &at->second;
-    RE2::Options options(RE2::Quiet);
-    options.set_never_capture(true);
-    options.set_max_mem(kPatternBytesMax);
-    auto compiled = std::make_shared<const RE2>(in_re2_syntax(text), options);
-    const RE2::ErrorCode code = compiled->error_code();
-    if (code == RE2::ErrorMissingBracket || code == RE2::ErrorMissingParen || code == RE2::ErrorUnexpectedParen ||
-        code == RE2::ErrorRepeatArgument)
-      note_flaw(schema_.flaw_, "a pattern is not valid: {}", compiled->error());
-    if (compiled->ok()) at->second.compiled = std::move(compiled);
-    return &at->second;
+    if (!is_new) return &pattern;
+    schema_.pattern_bytes_ += pattern.memory_bytes;
+    if (pattern.memory_bytes == JsonPattern::kLargeBytes) ++large_patterns_;
+    if (!pattern.error.empty()) note_flaw(schema_.flaw_, "a pattern is not valid: {}", pattern.error);
+    if (!pattern.can_be_checked())
+      schema_.warnings_.push_back(
+          schema_message("The validation of payloads cannot check this pattern: {}", fmt::make_format_args(text)));
+    return &pattern;
   }
 
   void compile(JsonRule& rule) {
@@ -250,20 +296,12 @@ class JsonSchema::Compiler {
   JsonSchema& schema_;
   JsonLocations locations_;
   bool is_new_draft_ = false;  // 2019-09 or later.
+  std::size_t large_patterns_ = 0;
   std::map<const Json*, JsonRule*> rules_;
   std::deque<const Json*> waiting_;
   const Json* source_ = nullptr;
   std::map<const JsonRule*, bool> visited_;
 };
-
-// RE2 cannot be interrupted.  At worst it runs its whole program for each byte.
-std::optional<bool> JsonPattern::matches(std::string_view subject, StepBudget& budget) const {
-  constexpr std::size_t kInstructionsPerStep = 64;
-  budget.spend();
-  if (!compiled) return std::nullopt;
-  budget.spend(subject.size() * static_cast<std::size_t>(compiled->ProgramSize()) / kInstructionsPerStep);
-  return RE2::PartialMatch(subject, *compiled);
-}
 
 std::string JsonRule::type_names(unsigned types) {
   std::string names;
@@ -276,12 +314,13 @@ std::string JsonRule::type_names(unsigned types) {
   return names;
 }
 
-JsonSchema::JsonSchema(std::span<const SchemaText> texts) : text_(without_json_spaces(texts.back().text)) {
+JsonSchema::JsonSchema(std::span<const SchemaText> texts) {
   Compiler(*this, texts).run();
+  text_ = canonical_json(texts.back().text);
 }
 
 std::string JsonSchema::text(Form form) const {
-  return form == Form::normalized ? print_json(documents_.back(), JsonOrder::sorted) : text_;
+  return form == Form::normalized || form == Form::resolved ? print_json(documents_.back(), JsonOrder::sorted) : text_;
 }
 
 std::string_view JsonSchema::record_name(ByteView) const { return json_members::text(documents_.back(), "title"); }

@@ -8,22 +8,9 @@
 
 #include <boost/json/value.hpp>
 
-#include "server/schemas/walk.h"
-
-namespace re2 {
-class RE2;
-}
+#include "server/schemas/json_pattern.h"
 
 namespace muir::server {
-
-// A regular expression of a schema.
-struct JsonPattern {
-  // Returns nothing if RE2 cannot run it, for example because it looks ahead.
-  std::optional<bool> matches(std::string_view subject, StepBudget& budget) const;
-
-  std::string_view text;
-  std::shared_ptr<const re2::RE2> compiled;
-};
 
 // The keywords of one schema object, in the form of the newest draft.  A null rule accepts everything.
 struct JsonRule {
@@ -52,6 +39,13 @@ struct JsonRule {
     auto operator<=>(const Bound&) const = default;
     long double value = -HUGE_VALL;
     bool is_exclusive = false;
+  };
+
+  // Finds the branches of a long anyOf or oneOf that a value may fit, by its constants or those of one property.
+  struct BranchIndex {
+    std::optional<std::string_view> property;
+    std::map<std::string_view, List> by_value;
+    List others;
   };
 
   static Type type_of(const boost::json::value& value);
@@ -83,6 +77,7 @@ struct JsonRule {
   Counts property_count;
 
   List all_of, any_of, one_of;  // The first also has the target of $ref.
+  std::unique_ptr<BranchIndex> any_of_index, one_of_index;
   const JsonRule *negated = nullptr, *condition = nullptr, *if_met = nullptr, *if_unmet = nullptr;
   const JsonRule *unevaluated_items = nullptr, *unevaluated_properties = nullptr;
 };
@@ -92,16 +87,15 @@ class JsonSchema final : public PayloadSchema {
  public:
   static constexpr std::size_t kRulesMax = 20'000;
   static constexpr std::size_t kPatternsMax = 200;
-  static constexpr std::size_t kPatternBytesMax = 128 << 10;
+  static constexpr std::size_t kLargePatternsMax = 8;
 
   explicit JsonSchema(std::span<const SchemaText> texts);  // Throws.
 
   std::string_view format() const override { return "json-schema"; }
   std::string text(Form form) const override;
   std::string_view record_name(ByteView payload) const override;
-  std::size_t extra_bytes() const override {
-    return rules_.size() * sizeof(JsonRule) + patterns_.size() * kPatternBytesMax;
-  }
+  bool has_field(std::string_view name) const override { return rules_.front().properties.contains(name); }
+  std::size_t extra_bytes() const override { return rules_.size() * sizeof(JsonRule) + pattern_bytes_; }
 
  private:
   class Compiler;
@@ -115,6 +109,7 @@ class JsonSchema final : public PayloadSchema {
   std::deque<boost::json::value> documents_;  // The rest views them.
   std::deque<JsonRule> rules_;                // The first is the top level.
   std::map<std::string_view, JsonPattern> patterns_;
+  std::size_t pattern_bytes_ = 0;
 };
 
 bool is_valid_json(const JsonRule* rule, const boost::json::value& value, StepBudget& budget);

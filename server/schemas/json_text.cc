@@ -116,6 +116,18 @@ std::string without_json_spaces(std::string_view text) {
   return out;
 }
 
+std::string canonical_json(std::string_view text) {
+  const std::string compact = without_json_spaces(text);
+  std::string out;
+  for (std::size_t start = 0, end = 0; start < compact.size(); start = ++end) {
+    if (compact[start] == '"')
+      for (++end; end < compact.size() && compact[end] != '"'; ++end) end += compact[end] == '\\' ? 1 : 0;
+    const std::string_view token = std::string_view(compact).substr(start, end + 1 - start);
+    out += token.find('\\') == std::string_view::npos ? std::string(token) : print_json(read_json_text(token));
+  }
+  return out;
+}
+
 std::optional<long double> json_number(const boost::json::value& value) {
   if (value.is_int64()) return static_cast<long double>(value.get_int64());
   if (value.is_uint64()) return static_cast<long double>(value.get_uint64());

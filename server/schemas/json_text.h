@@ -22,6 +22,9 @@ std::string print_json(const boost::json::value& value, JsonOrder order = JsonOr
 // Removes the spaces between the tokens of valid JSON.
 std::string without_json_spaces(std::string_view text);
 
+// Also spells its strings with the fewest escapes, as Confluent's registry does.  Numbers keep their digits.
+std::string canonical_json(std::string_view text);
+
 // Returns a number, or one in a string, such as "NaN".  Integers of 64 bits stay exact.
 std::optional<long double> json_number(const boost::json::value& value);
 

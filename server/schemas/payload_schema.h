@@ -42,6 +42,7 @@ class PayloadSchema {
     stored,      // Without comments and optional spaces.
     normalized,  // Also in a fixed order, and with full names.
     serialized,  // For Protobuf, a FileDescriptorProto in base64.  Otherwise the stored form.
+    resolved,    // Normalized.  For Avro, also with the types of its references.
   };
 
   virtual ~PayloadSchema() = default;
@@ -52,11 +53,17 @@ class PayloadSchema {
   // Returns the full name of the payload's type, for the strategies of subject names.  May be empty.
   virtual std::string_view record_name(ByteView payload) const = 0;
 
+  // Returns whether its top level has a field or a property of this name.
+  virtual bool has_field(std::string_view name) const = 0;
+
   // Returns about how much memory it uses in addition to what the size of its texts implies.
   virtual std::size_t extra_bytes() const { return 0; }
 
   // Returns the first rule of its format that it breaks, or an empty text.  Such a schema works, but is not registered.
   const std::string& flaw() const { return flaw_; }
+
+  // Names the rules that check() cannot apply.
+  const std::vector<std::string>& warnings() const { return warnings_; }
 
   // These fail if the value does not fit the schema or the limits.  `message` names a Protobuf message; empty: the
   // first.
@@ -69,6 +76,7 @@ class PayloadSchema {
 
  protected:
   std::string flaw_;
+  std::vector<std::string> warnings_;
 
  private:
   virtual void validate(ByteView payload) const = 0;

@@ -5,7 +5,7 @@ namespace muir::server {
 namespace {
 
 // The names and numbers of the public types of Protobuf, of Google's APIs and of Confluent's serializers.  The package
-// is the folder.  Only the options of descriptor.proto have their fields.
+// is the folder.
 constexpr std::pair<std::string_view, std::string_view> kBuiltInFiles[] = {
     {"google/protobuf/any.proto", R"(
       message Any { string type_url=1; bytes value=2; })"},
@@ -87,11 +87,47 @@ constexpr std::pair<std::string_view, std::string_view> kBuiltInFiles[] = {
         EDITION_2_TEST_ONLY=2; EDITION_99997_TEST_ONLY=99997; EDITION_99998_TEST_ONLY=99998;
         EDITION_99999_TEST_ONLY=99999; EDITION_MAX=2147483647; }
       enum SymbolVisibility { VISIBILITY_UNSET=0; VISIBILITY_LOCAL=1; VISIBILITY_EXPORT=2; }
-      message FileDescriptorSet {} message FileDescriptorProto {} message DescriptorProto {}
-        message FieldDescriptorProto {} message OneofDescriptorProto {} message EnumDescriptorProto {}
-        message EnumValueDescriptorProto {} message ServiceDescriptorProto {} message MethodDescriptorProto {}
-        message UninterpretedOption {} message FeatureSetDefaults {} message SourceCodeInfo {}
-        message GeneratedCodeInfo {})"},
+      message FileDescriptorSet { repeated FileDescriptorProto file=1; }
+      message FileDescriptorProto { string name=1; string package=2; repeated string dependency=3;
+        repeated int32 public_dependency=10; repeated int32 weak_dependency=11;
+        repeated string option_dependency=15; repeated DescriptorProto message_type=4;
+        repeated EnumDescriptorProto enum_type=5; repeated ServiceDescriptorProto service=6;
+        repeated FieldDescriptorProto extension=7; FileOptions options=8; SourceCodeInfo source_code_info=9;
+        string syntax=12; Edition edition=14; }
+      message DescriptorProto { string name=1; repeated FieldDescriptorProto field=2;
+        repeated FieldDescriptorProto extension=6; repeated DescriptorProto nested_type=3;
+        repeated EnumDescriptorProto enum_type=4; repeated ExtensionRange extension_range=5;
+        repeated OneofDescriptorProto oneof_decl=8; MessageOptions options=7;
+        repeated ReservedRange reserved_range=9; repeated string reserved_name=10; SymbolVisibility visibility=11;
+        message ExtensionRange { int32 start=1; int32 end=2; ExtensionRangeOptions options=3; }
+        message ReservedRange { int32 start=1; int32 end=2; } }
+      message FieldDescriptorProto { string name=1; int32 number=3; Label label=4; Type type=5;
+        string type_name=6; string extendee=2; string default_value=7; int32 oneof_index=9; string json_name=10;
+        FieldOptions options=8; bool proto3_optional=17; enum Type { TYPE_DOUBLE=1; TYPE_FLOAT=2; TYPE_INT64=3;
+        TYPE_UINT64=4; TYPE_INT32=5; TYPE_FIXED64=6; TYPE_FIXED32=7; TYPE_BOOL=8; TYPE_STRING=9; TYPE_GROUP=10;
+        TYPE_MESSAGE=11; TYPE_BYTES=12; TYPE_UINT32=13; TYPE_ENUM=14; TYPE_SFIXED32=15; TYPE_SFIXED64=16;
+        TYPE_SINT32=17; TYPE_SINT64=18; } enum Label { LABEL_OPTIONAL=1; LABEL_REPEATED=3; LABEL_REQUIRED=2; } }
+      message OneofDescriptorProto { string name=1; OneofOptions options=2; }
+      message EnumDescriptorProto { string name=1; repeated EnumValueDescriptorProto value=2;
+        EnumOptions options=3; repeated EnumReservedRange reserved_range=4; repeated string reserved_name=5;
+        SymbolVisibility visibility=6; message EnumReservedRange { int32 start=1; int32 end=2; } }
+      message EnumValueDescriptorProto { string name=1; int32 number=2; EnumValueOptions options=3; }
+      message ServiceDescriptorProto { string name=1; repeated MethodDescriptorProto method=2;
+        ServiceOptions options=3; }
+      message MethodDescriptorProto { string name=1; string input_type=2; string output_type=3;
+        MethodOptions options=4; bool client_streaming=5; bool server_streaming=6; }
+      message UninterpretedOption { repeated NamePart name=2; string identifier_value=3;
+        uint64 positive_int_value=4; int64 negative_int_value=5; double double_value=6; bytes string_value=7;
+        string aggregate_value=8; message NamePart { required string name_part=1; required bool is_extension=2; } }
+      message FeatureSetDefaults { repeated FeatureSetEditionDefault defaults=1; Edition minimum_edition=4;
+        Edition maximum_edition=5; message FeatureSetEditionDefault { Edition edition=3;
+        FeatureSet overridable_features=4; FeatureSet fixed_features=5; } }
+      message SourceCodeInfo { repeated Location location=1; message Location {
+        repeated int32 path=1 [packed=true]; repeated int32 span=2 [packed=true]; string leading_comments=3;
+        string trailing_comments=4; repeated string leading_detached_comments=6; } }
+      message GeneratedCodeInfo { repeated Annotation annotation=1; message Annotation {
+        repeated int32 path=1 [packed=true]; string source_file=2; int32 begin=3; int32 end=4;
+        Semantic semantic=5; enum Semantic { NONE=0; SET=1; ALIAS=2; } } })"},
     {"google/protobuf/duration.proto", R"(
       message Duration { int64 seconds=1; int32 nanos=2; })"},
     {"google/protobuf/empty.proto", R"(

@@ -16,6 +16,13 @@ ProtoField::Kind encoding_group(ProtoField::Kind kind) {
                             : kind;
 }
 
+// An imported message may move to another package.
+std::string_view local_name_of(const ProtoField& member) {
+  if (member.is_map()) return "";
+  const std::string& package = member.type->file->name;
+  return std::string_view(member.type->name).substr(package.empty() ? 0 : package.size() + 1);
+}
+
 // Messages are matched by name, and fields by number.
 class ProtoComparison {
  public:
@@ -85,7 +92,7 @@ class ProtoComparison {
       return one.is_map() ? "map" : one.type != nullptr ? one.type->name : one.type_name;
     };
     if (encoding_group(reader.kind) != encoding_group(writer.kind) || reader.wire_type() != writer.wire_type() ||
-        (reader.is_message() && shown(reader) != shown(writer))) {
+        (reader.is_message() && local_name_of(reader) != local_name_of(writer))) {
       out_.fail(path, "the {} type {} cannot read the {} type {}", out_.reader, shown(reader), out_.writer,
                 shown(writer));
     } else if (reader.is_message()) {

@@ -85,7 +85,11 @@ ProtoSchema::ProtoSchema(std::span<const SchemaText> texts) {
 
 std::string ProtoSchema::text(Form form) const {
   if (form == Form::serialized) return wire::to_base64(as_bytes(write_proto_descriptor(*file_, types_)));
-  return print_proto_text(*file_, types_, form == Form::normalized);
+  return print_proto_text(*file_, types_, form != Form::stored);
+}
+
+bool ProtoSchema::has_field(std::string_view name) const {
+  return std::ranges::any_of(file_->messages, [name](const ProtoType* one) { return one->by_name.contains(name); });
 }
 
 const ProtoType* ProtoSchema::find_message(ByteView& payload) const {

@@ -16,6 +16,7 @@ class ProtoSchema final : public PayloadSchema {
   std::string_view format() const override { return "protobuf"; }
   std::string text(Form form) const override;
   std::string_view record_name(ByteView payload) const override;
+  bool has_field(std::string_view name) const override;
 
  private:
   void validate(ByteView payload) const override;

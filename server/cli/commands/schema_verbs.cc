@@ -6,8 +6,10 @@
 #include "server/client/schemas/subjects.h"
 #include "server/config/files/config_text.h"
 #include "server/config/files/settings_file.h"
+#include "server/schemas/payload_schema.h"
 #include "wire/base/java_integer.h"
 #include "wire/base/read_file.h"
+#include "wire/base/text.h"
 #include "wire/codec/json_members.h"
 #include "wire/codec/utf8.h"
 
@@ -44,7 +46,13 @@ JsonResult send_schema(ClusterConnection& cluster, const SchemaOptions& options,
     return invalid_argument(options.file + " must be saved as UTF-8.");
   if (text->starts_with("\xef\xbb\xbf")) text->erase(0, 3);
   const std::string type = schema_type_of(options, *text);
-  if (type.empty()) return invalid_argument("Give --type avro, protobuf or json.");
+  if (type.empty()) {
+    const SchemaText whole{"", *text};
+    const auto as_json = parse_payload_schema("JSON", {&whole, 1});
+    return invalid_argument(trim(*text).starts_with('{') && !as_json
+                                ? fmt::format("{}: {}", options.file, as_json.error().message)
+                                : "Give --type avro, protobuf or json.");
+  }
   const auto named = parse_assignments(options.references);
   if (!named) return named.error();
   json::array references;
@@ -68,8 +76,11 @@ JsonResult register_schema(ClusterConnection& cluster, const SchemaOptions& opti
 
 JsonResult check_schema(ClusterConnection& cluster, const SchemaOptions& options) {
   JsonResult result = send_schema(cluster, options, {"compatibility", "subjects", options.subject, "versions"});
-  if (result && !RegistryClient(cluster).call({.path = {"subjects", options.subject, "versions"}}))
-    result->as_object()["warnings"].emplace_array().emplace_back("The subject has no versions to compare with.");
+  if (result && !RegistryClient(cluster).call({.path = {"subjects", options.subject, "versions"}})) {
+    json::value& warnings = result->as_object()["warnings"];
+    (warnings.is_array() ? warnings.get_array() : warnings.emplace_array())
+        .emplace_back("The subject has no versions to compare with.");
+  }
   return result;
 }
 
@@ -86,6 +97,10 @@ JsonResult get_schema(ClusterConnection& cluster, const SchemaOptions& options) 
 }
 
 JsonResult delete_schema(ClusterConnection& cluster, const SchemaOptions& options) {
+  const auto config = RegistryClient(cluster).call({.path = {"config", options.subject}});
+  if (const std::string_view target = config ? json_members::text(*config, "alias") : ""; !target.empty())
+    return invalid_argument(
+        fmt::format("{} is an alias of {}. Name that subject to delete its versions.", options.subject, target));
   if (options.is_confirmed)
     return delete_versions(RegistryClient(cluster), options.subject, options.version, options.is_permanent);
   if (auto known = RegistryClient(cluster).call(

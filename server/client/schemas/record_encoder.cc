@@ -10,14 +10,15 @@ namespace muir::server {
 
 operations::OperationResult<RecordEncoder> RecordEncoder::open(SchemaRegistry& registry, const std::string& schema,
                                                                const std::string& own_subject) {
-  if (schema.starts_with(":."))
-    return operations::invalid_argument("Records can be written only with the schemas of the default context.");
+  constexpr const char* kOtherContext = "Records can be written only with the schemas of the default context.";
+  if (schema.starts_with(":.")) return operations::invalid_argument(kOtherContext);
   RecordEncoder encoder;
   encoder.id_ = parse_java_integer<std::int32_t>(schema).value_or(0);
   if (encoder.id_ <= 0) {
     const auto latest =
         registry.client().call({.path = {"subjects", schema == "latest" ? own_subject : schema, "versions", "latest"}});
     if (!latest) return latest.error();
+    if (json_members::text(*latest, "subject").starts_with(":.")) return operations::invalid_argument(kOtherContext);
     encoder.id_ = json_members::integer<std::int32_t>(*latest, "id").value_or(0);
   }
   const auto found = registry.find(std::to_string(encoder.id_));

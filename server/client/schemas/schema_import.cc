@@ -28,6 +28,7 @@ class SchemaImport {
       const json::value subjects = must(from_, {.path = {"subjects"}, .query = {{"deleted", "true"}}});
       for (const json::value& name : list_in(subjects))
         if (name.is_string()) read_subject(std::string(name.get_string()));
+      for (const auto& [context, id] : highest_ids_) remove_placeholder(context);
       for (const auto& [key, version] : versions_) plan(key, 0);
       write();
       return json::object{{"subject_count", std::ssize(list_in(subjects))},
@@ -38,8 +39,10 @@ class SchemaImport {
                            })}};
     } catch (operations::OperationError& error) {
       error.message +=
-          has_begun_ ? " The import is incomplete, and the registry may be in the mode IMPORT. Run the command again."
-                     : " Nothing was imported.";
+          !has_begun_ ? " Nothing was imported."
+          : try_to_end()
+              ? " The import is incomplete. Run the command again."
+              : " The import is incomplete, and the registry may be in the mode IMPORT. Run the command again.";
       return error;
     }
   }
@@ -53,6 +56,8 @@ class SchemaImport {
     bool is_planned = false;
     bool is_missing = false;
   };
+
+  static constexpr std::string_view kPlaceholder = "muir.import.placeholder";
 
   static const json::array& list_in(const json::value& response) {
     if (!response.is_array()) throw operations::unreachable("The registry has not sent a list. Check its URL.");
@@ -84,15 +89,43 @@ class SchemaImport {
 
   void read_subject(const std::string& subject) {
     on_progress_(fmt::format("Read {} versions", versions_.size()));
+    for (const std::string& scope : {std::string(), std::string(context_of(subject)), subject}) {
+      if (configs_.contains(scope)) continue;
+      configs_[scope] = must(from_, setting_call("GET", "config", scope), true);
+      // Not every registry has modes, and some report the global one for each subject.
+      if (const auto mode = from_.call(setting_call("GET", "mode", scope)))
+        source_modes_[scope] = json_members::text(*mode, "mode");
+    }
+    if (const auto own = to_.call(setting_call("GET", "config", subject)); own && is_alias(*own))
+      aliases_in_cluster_.insert(subject);
+    if (is_alias(configs_[subject])) return read_versions_behind_alias(subject);
     const json::value all = must(from_, {.path = {"subjects", subject, "versions"}, .query = {{"deleted", "true"}}});
     const json::value live = must(from_, {.path = {"subjects", subject, "versions"}}, true);
     for (const json::value& number : list_in(all)) {
       const Key key(subject, number.is_int64() ? number.get_int64() : 0);
-      versions_[key] = {must(from_, version_call(key)),
-                        live.is_null() || std::ranges::count(list_in(live), number) == 0};
+      note_version(key, must(from_, version_call(key)),
+                   live.is_null() || std::ranges::count(list_in(live), number) == 0);
     }
-    for (const std::string& scope : {std::string(), std::string(context_of(subject)), subject})
-      if (!configs_.contains(scope)) configs_[scope] = must(from_, setting_call("GET", "config", scope), true);
+  }
+
+  static bool is_alias(const json::value& config) { return !json_members::text(config, "alias").empty(); }
+
+  // The routes of such a subject lead to its target, but records still have the ids of its own versions.
+  void read_versions_behind_alias(const std::string& subject) {
+    for (const bool with_deleted : {true, false}) {
+      const json::value listed = must(
+          from_,
+          {.path = {"schemas"}, .query = {{"subjectPrefix", subject}, {"deleted", with_deleted ? "true" : "false"}}});
+      for (const json::value& one : list_in(listed))
+        if (json_members::text(one, "subject") == subject)
+          note_version({subject, json_members::integer(one, "version").value_or(0)}, one, with_deleted);
+    }
+  }
+
+  void note_version(const Key& key, const json::value& content, bool is_deleted) {
+    versions_[key] = {content, is_deleted};
+    std::int64_t& highest = highest_ids_[std::string(context_of(key.first))];
+    highest = std::max(highest, json_members::integer(content, "id").value_or(0));
   }
 
   // Puts a version after those that it refers to, and compares it with the destination.
@@ -108,7 +141,14 @@ class SchemaImport {
            depth + 1);
     on_progress_(fmt::format("Compared {} of {} versions", order_.size(), versions_.size()));
     const auto id = json_members::integer(version.content, "id").value_or(0);
-    const json::value same_version = must(to_, version_call(key), true);
+    const auto own = to_.call(version_call(key));
+    if (!own && own.error().code == wire::ErrorCode::INVALID_REQUEST) {
+      configs_.erase(key.first);  // Its name is not valid here.
+      return leave_out(key, own.error());
+    }
+    if (!own && own.error().code != wire::ErrorCode::RESOURCE_NOT_FOUND) throw own.error();
+    const bool is_alias_here = aliases_in_cluster_.contains(key.first);
+    const json::value same_version = own && !is_alias_here ? *own : nullptr;
     const json::value same_id =
         must(to_, {.path = {"schemas", "ids", std::to_string(id)}, .query = {{"subject", context}}}, true);
     if (!same_version.is_null() && json_members::integer(same_version, "id") != id)
@@ -117,6 +157,11 @@ class SchemaImport {
     if (!same_id.is_null() && json_members::text(same_id, "schema") != json_members::text(version.content, "schema"))
       throw operations::refused(wire::ErrorCode::DUPLICATE_RESOURCE, "",
                                 fmt::format("The id {} of {} has another schema in this cluster.", id, key.first));
+    if (is_alias_here) {
+      version.is_deleted = false;
+      if (same_id.is_null()) leave_out(key, operations::invalid_argument("The subject is an alias in this cluster."));
+      return;
+    }
     version.is_missing = same_version.is_null();
     version.is_deleted &= json_members::find(same_version, "deleted") == nullptr;
     if (version.is_deleted && !version.is_missing)
@@ -125,36 +170,104 @@ class SchemaImport {
     order_.push_back(key);
   }
 
-  // In the mode IMPORT, no application can take an id that is still to come.
-  void write() {
+  void leave_out(const Key& key, const operations::OperationError& error) {
+    Version& version = versions_.at(key);
+    version.is_missing = version.is_deleted = false;
+    warnings_.emplace_back(fmt::format("Left out version {} of {} with the id {}: {}", key.second, key.first,
+                                       json_members::integer(version.content, "id").value_or(0), error.message));
+  }
+
+  // In the mode IMPORT, no application can take an id that is still to come.  A subject's own mode has priority.
+  void begin() {
     has_begun_ = true;
-    std::map<std::string, json::value> modes;
     for (const auto& [scope, config] : configs_) {
-      if (context_of(scope) != scope) continue;
-      modes[scope] = must(to_, setting_call("GET", "mode", scope), true);
+      const bool is_context = context_of(scope) == scope;
+      const auto own = to_.call(setting_call("GET", "mode", scope));
+      std::string mode(own ? json_members::text(*own, "mode") : "");
+      const std::string& at_source = source_modes_[scope];
+      if (!is_context && at_source.starts_with("READONLY") && at_source != source_modes_[""]) mode = at_source;
+      if (mode.empty() && !is_context) continue;
+      final_modes_[scope] = mode == "IMPORT" || (scope.empty() && mode == "READWRITE") ? "" : mode;
       must(to_, setting_call("PUT", "mode", scope, json::object{{"mode", "IMPORT"}}));
     }
+  }
+
+  // It is usually absent.  If it remains, the next import names its id.
+  void remove_placeholder(const std::string& context) const {
+    const RegistryCall soft{"DELETE", {"subjects", context + std::string(kPlaceholder)}};
+    std::ignore = to_.call(soft);
+    std::ignore = to_.call({soft.method, soft.path, {{"permanent", "true"}}});
+  }
+
+  // The registry gives out only ids above one that it has had, so none of the source's can get another schema.
+  void end() {
+    for (const auto& [context, id] : highest_ids_) {
+      if (!final_modes_.contains(context) ||
+          !must(to_, {.path = {"schemas", "ids", std::to_string(id)}, .query = {{"subject", context}}}, true).is_null())
+        continue;
+      must(to_, {"POST",
+                 {"subjects", context + std::string(kPlaceholder), "versions"},
+                 {},
+                 json::serialize(json::object{{"schema", "\"null\""}, {"id", id}})});
+      remove_placeholder(context);
+    }
+    for (const auto& [scope, mode] : final_modes_)
+      must(to_,
+           mode.empty() ? setting_call("DELETE", "mode", scope)
+                        : setting_call("PUT", "mode", scope, json::object{{"mode", mode}}),
+           true);
+  }
+
+  bool try_to_end() {
+    try {
+      end();
+      return true;
+    } catch (const operations::OperationError&) {
+      return false;
+    }
+  }
+
+  void add_version(const Key& key) {
+    const auto added =
+        to_.call({"POST", {"subjects", key.first, "versions"}, {}, json::serialize(versions_[key].content)});
+    if (added) return;
+    if (added.error().code != wire::ErrorCode::INVALID_REQUEST) throw added.error();
+    leave_out(key, added.error());
+  }
+
+  void write() {
+    begin();
     for (std::size_t done = 0; const Key& key : order_) {
       on_progress_(fmt::format("Imported {} of {} versions", done++, order_.size()));
-      if (versions_[key].is_missing)
-        must(to_, {"POST", {"subjects", key.first, "versions"}, {}, json::serialize(versions_[key].content)});
+      if (versions_[key].is_missing) add_version(key);
     }
-    for (auto key = order_.rbegin(); key != order_.rend(); ++key)
-      if (versions_[*key].is_deleted) must(to_, version_call(*key, "DELETE"));
+    for (auto key = order_.rbegin(); key != order_.rend(); ++key) {
+      if (!versions_[*key].is_deleted) continue;
+      const auto deleted = to_.call(version_call(*key, "DELETE"));
+      if (deleted) continue;
+      if (deleted.error().code != wire::ErrorCode::INVALID_REQUEST) throw deleted.error();
+      warnings_.emplace_back(fmt::format("Version {} of {} is not deleted, unlike at the source: {}", key->second,
+                                         key->first, deleted.error().message));
+    }
+    write_configs();
+    end();
+  }
+
+  void write_configs() {
     for (auto& [scope, config] : configs_) {
+      if (!config.is_object() || config.get_object().empty()) continue;
       const std::string level(json_members::text(config, "compatibilityLevel"));
-      if (level.empty()) continue;
+      const std::string_view name = scope.empty() ? std::string_view("the registry") : scope;
       const json::value own = must(to_, setting_call("GET", "config", scope), true);
-      if (const auto old = json_members::text(own, "compatibilityLevel"); !old.empty() && old != level)
-        warnings_.emplace_back(fmt::format("The level of {} has changed from {} to {}.",
-                                           scope.empty() ? "the registry" : scope, old, level));
-      config.get_object()["compatibility"] = level;
-      config.get_object().erase("alias");
-      must(to_, setting_call("PUT", "config", scope, config));
+      if (const auto old = json_members::text(own, "compatibilityLevel");
+          !old.empty() && !level.empty() && old != level)
+        warnings_.emplace_back(fmt::format("The level of {} has changed from {} to {}.", name, old, level));
+      if (!level.empty()) config.get_object()["compatibility"] = level;
+      const auto written = to_.call(setting_call("PUT", "config", scope, config));
+      if (written) continue;
+      if (written.error().code != wire::ErrorCode::INVALID_REQUEST) throw written.error();
+      warnings_.emplace_back(fmt::format("Left out the settings of {}: {}", name, written.error().message));
     }
-    for (const auto& [scope, mode] : modes)
-      must(to_, json_members::text(mode, "mode").starts_with("READONLY") ? setting_call("PUT", "mode", scope, mode)
-                                                                         : setting_call("DELETE", "mode", scope));
   }
 
   const RegistryClient& from_;
@@ -162,7 +275,10 @@ class SchemaImport {
   const std::function<void(std::string_view)>& on_progress_;
   std::map<Key, Version> versions_;
   std::vector<Key> order_;
-  std::map<std::string, json::value> configs_;  // By subject or context.
+  std::map<std::string, json::value> configs_;                     // By subject or context.
+  std::map<std::string, std::string> source_modes_, final_modes_;  // Empty: none of its own.
+  std::map<std::string, std::int64_t> highest_ids_;                // By context.
+  std::set<std::string> aliases_in_cluster_;
   json::array warnings_;
   bool has_begun_ = false;
 };

@@ -100,6 +100,16 @@ HttpCallResult call_url(const std::string& url, HttpCall call) {
   return HttpCallError{fmt::format("the document is larger than {} bytes", call.response_bytes_max), too_large};
 }
 
+BasicResult<std::string, HttpCallError> redirect_target(const std::string& url, const HttpCallResponse& redirect) {
+  const auto parsed = urls::parse_uri(url);
+  if (!parsed) return HttpCallError{"the URL is not valid"};
+  urls::url target(*parsed);
+  if (const auto followed = follow(redirect, target); !followed) return HttpCallError{followed.error()};
+  if (target.scheme_id() == urls::scheme::http && !is_loopback_url_host(std::string(target.encoded_host())))
+    return HttpCallError{"the server redirects to another machine by http, which is not followed"};
+  return std::string(target.buffer());
+}
+
 bool may_use_http_proxy(const std::string& host) {
   const std::string name = host.substr(0, host.find_last_not_of('.') + 1);
   return !is_loopback_url_host(name) && name.find_first_of(".:") != std::string::npos && !name.ends_with(".svc") &&

@@ -26,6 +26,10 @@ BasicResult<OwnedBytes, std::string> fetch_url(const std::string& url, std::size
 // the headers reach no other server.  Blocks and fails as fetch_url().
 HttpCallResult call_url(const std::string& url, HttpCall call);
 
+// Returns where a response to a request for `url` redirects.  Fails without a valid location, and if secrets
+// would lose their protection: http: is allowed only from http:, and to the loopback interface.
+BasicResult<std::string, HttpCallError> redirect_target(const std::string& url, const HttpCallResponse& redirect);
+
 // Returns whether these functions may use the environment's proxy for `host`, which is in lower case.  They do not for
 // the loopback interface, names without a dot, and services of Kubernetes.  They never do for http: URLs (ADR 130).
 bool may_use_http_proxy(const std::string& host);

@@ -398,6 +398,9 @@ TEST_F(UrlCall, ChecksTheCertificate) {
   EXPECT_EQ(call(named, {.ca_file = kAuthority}), "{}");
   EXPECT_EQ(call(named, {.trusted_pem = *read_named_file(kAuthority)}), "{}");
   EXPECT_EQ(call(named, {.trusted_pem = chain.substr(0, chain.rfind("-----BEGIN"))}), "{}");
+  const std::string without_root = ::testing::TempDir() + "without-root.pem";
+  std::ofstream(without_root) << chain.substr(0, chain.rfind("-----BEGIN"));
+  EXPECT_EQ(call(named, {.ca_file = without_root}), "{}");
   EXPECT_EQ(call(numeric, {.ca_file = kAuthority, .checks_host_name = false}), "{}");
   EXPECT_THAT(call(numeric, {.ca_file = kAuthority}), HasSubstr("is not trusted"));
   EXPECT_THAT(call(named, {.checks_host_name = false}), HasSubstr("is not trusted"));
