@@ -28,6 +28,7 @@ TlsResult<> TlsClient::set_trust(const TlsSettings& settings) {
     trust_->install(context_.get());
   } else {
     ::SSL_CTX_set_default_verify_paths(context_.get());
+    ::X509_VERIFY_PARAM_set_flags(::SSL_CTX_get0_param(context_.get()), X509_V_FLAG_PARTIAL_CHAIN);  // As in Java.
   }
   return {};
 }

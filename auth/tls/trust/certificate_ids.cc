@@ -2,6 +2,8 @@
 
 #include <openssl/sha.h>
 
+#include "auth/tls/base/distinguished_name.h"
+
 namespace muir::auth {
 namespace {
 
@@ -10,8 +12,7 @@ std::string_view octets_of(const ASN1_STRING* text) {
           static_cast<std::size_t>(::ASN1_STRING_length(text))};
 }
 
-std::string id_under_key(const X509* owner, std::string text) {
-  text += octets_of(::X509_get0_pubkey_bitstr(owner));
+std::string short_id_of(const std::string& text) {
   unsigned char digest[SHA256_DIGEST_LENGTH];
   ::SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest);
   return {reinterpret_cast<const char*>(digest), kCertificateIdBytes};
@@ -19,17 +20,23 @@ std::string id_under_key(const X509* owner, std::string text) {
 
 }  // namespace
 
-std::string issued_certificate_id(const X509* issuer, const ASN1_INTEGER* serial_number) {
+std::string issued_certificate_id(std::string_view issuer_name, const ASN1_INTEGER* serial_number) {
   const std::string_view serial = octets_of(serial_number);
-  return id_under_key(issuer, (std::to_string(serial.size()) + ':').append(serial));
+  return short_id_of((std::to_string(serial.size()) + ':').append(serial).append(issuer_name));
 }
 
-std::string anchor_id(const X509* anchor) { return id_under_key(anchor, "anchor:"); }
+std::string issued_certificate_id(const X509* certificate) {
+  return issued_certificate_id(distinguished_name(::X509_get_issuer_name(certificate)),
+                               ::X509_get0_serialNumber(certificate));
+}
+
+std::string anchor_id(const X509* anchor) {
+  return short_id_of(std::string("anchor:").append(octets_of(::X509_get0_pubkey_bitstr(anchor))));
+}
 
 std::string ids_of_path(std::span<X509* const> path, const X509* anchor) {
   std::string ids;
-  for (std::size_t i = 0; i < path.size(); ++i)
-    ids += issued_certificate_id(i + 1 < path.size() ? path[i + 1] : anchor, ::X509_get0_serialNumber(path[i]));
+  for (const X509* const one : path) ids += issued_certificate_id(one);
   return ids + anchor_id(anchor);
 }
 

@@ -13,8 +13,9 @@ namespace muir::auth {
 
 inline constexpr std::size_t kCertificateIdBytes = 16;
 
-// Identifies a certificate as a revocation list does, but by the key of its issuer: two CAs may have the same name.
-std::string issued_certificate_id(const X509* issuer, const ASN1_INTEGER* serial_number);
+// Identifies a certificate as a revocation list does.  A CA keeps its name when it gets a new key.
+std::string issued_certificate_id(std::string_view issuer_name, const ASN1_INTEGER* serial_number);
+std::string issued_certificate_id(const X509* certificate);
 
 // Identifies a trusted certificate by its key, which a renewed one keeps.
 std::string anchor_id(const X509* anchor);

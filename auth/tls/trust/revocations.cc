@@ -62,10 +62,10 @@ TlsResult<std::shared_ptr<const Revocations>> Revocations::read(std::string_view
   const std::vector<X509*> signers = possible_signers(trusted, *intermediates);
   auto revocations = std::make_shared<Revocations>();
   for (const RevocationListPtr& list : *lists) {
-    const auto signer = std::ranges::find_if(signers, [&list](X509* one) { return has_signed(one, list.get()); });
+    const bool is_signed = std::ranges::any_of(signers, [&list](X509* one) { return has_signed(one, list.get()); });
     ::ERR_clear_error();
     const std::string issuer = distinguished_name(::X509_CRL_get_issuer(list.get()));
-    if (signer == signers.end()) {
+    if (!is_signed) {
       return TlsError{fmt::format(
           "the revocation list of {} is not signed by a trusted CA: remove it, or add the certificate of its "
           "intermediate CA after it",
@@ -73,25 +73,25 @@ TlsResult<std::shared_ptr<const Revocations>> Revocations::read(std::string_view
     }
     if (!is_complete_and_direct(list.get()))
       return TlsError{fmt::format("the revocation list of {} is a delta or an indirect list: use a full one", issuer)};
-    revocations->add(list.get(), *signer, trusted);
+    revocations->add(list.get(), trusted);
   }
   ::ERR_clear_error();
   return std::shared_ptr<const Revocations>(std::move(revocations));
 }
 
-void Revocations::add(X509_CRL* list, X509* issuer, std::span<const CertificatePtr> trusted) {
+void Revocations::add(X509_CRL* list, std::span<const CertificatePtr> trusted) {
+  const std::string name = distinguished_name(::X509_CRL_get_issuer(list));
   const STACK_OF(X509_REVOKED)* const entries = ::X509_CRL_get_REVOKED(list);
   for (int i = 0; i < sk_X509_REVOKED_num(entries); ++i)
-    ids_.insert(issued_certificate_id(issuer, ::X509_REVOKED_get0_serialNumber(sk_X509_REVOKED_value(entries, i))));
-  // A path ends at the first trusted certificate, which its own issuer may have revoked.
-  for (const CertificatePtr& anchor : trusted) {
-    const bool is_listed = ids_.contains(issued_certificate_id(issuer, ::X509_get0_serialNumber(anchor.get())));
-    if (is_listed && anchor.get() != issuer && has_issued(issuer, anchor.get())) ids_.insert(anchor_id(anchor.get()));
-  }
+    ids_.insert(issued_certificate_id(name, ::X509_REVOKED_get0_serialNumber(sk_X509_REVOKED_value(entries, i))));
+  // A path ends at the first trusted certificate, which its own issuer may have revoked.  A root has no such issuer.
+  for (const CertificatePtr& anchor : trusted)
+    if (ids_.contains(issued_certificate_id(anchor.get())) && !has_issued(anchor.get(), anchor.get()))
+      ids_.insert(anchor_id(anchor.get()));
   const ASN1_TIME* const next = ::X509_CRL_get0_nextUpdate(list);
   if (next == nullptr || (next_update_ && ::ASN1_TIME_compare(next_update_.get(), next) <= 0)) return;
   next_update_.reset(::ASN1_STRING_dup(next));
-  next_update_issuer_ = distinguished_name(::X509_CRL_get_issuer(list));
+  next_update_issuer_ = name;
 }
 
 bool Revocations::includes_any(std::string_view ids) const {

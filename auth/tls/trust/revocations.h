@@ -33,7 +33,7 @@ class Revocations {
   static const Revocations* installed_in(const SSL* connection);
 
  private:
-  void add(X509_CRL* list, X509* issuer, std::span<const CertificatePtr> trusted);
+  void add(X509_CRL* list, std::span<const CertificatePtr> trusted);
 
   std::set<std::string, std::less<>> ids_;
   std::unique_ptr<ASN1_TIME, FreeWith<ASN1_TIME_free>> next_update_;  // The earliest; null if no list has one.

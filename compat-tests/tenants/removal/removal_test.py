@@ -209,9 +209,9 @@ class Removal(unittest.TestCase):
         sessions = {key: resumed.socket.session for key, (resumed, _) in peers.items()}
         self.assert_served(*(full for _, full in peers.values()))
         revoke(self.revoking("direct", "branch"))
-        self.await_end(*(peer for (name, _), both in peers.items() if name in ("direct", "below") for peer in both))
+        self.await_end(*(peer for (name, _), both in peers.items() if name != "spared" for peer in both))
         for (name, version), tls in contexts.items():
-            is_spared = name in ("spared", "lookalike")
+            is_spared = name == "spared"
             for peer in (connect(tls, None), connect(tls, sessions[name, version]), *peers[name, version]):
                 self.assertEqual(peer.cluster_id() is not None, is_spared, (name, version))
         # The list of an intermediate CA, which has expired.
