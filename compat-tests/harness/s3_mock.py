@@ -111,8 +111,8 @@ class MockServer(http.server.ThreadingHTTPServer):
 
     request_queue_size = 512
 
-    def __init__(self, respond: Callable[[MockRequest], MockResponse], tls: ssl.SSLContext | None = None) -> None:
-        super().__init__(("127.0.0.1", 0), MockHandler)
+    def __init__(self, respond: Callable[[MockRequest], MockResponse], tls: ssl.SSLContext | None = None, port: int = 0) -> None:
+        super().__init__(("127.0.0.1", port), MockHandler)
         self.respond = respond
         self.requests: list[MockRequest] = []
         self.connections: list[socket.socket] = []
@@ -143,6 +143,7 @@ class S3Mock(MockServer):
         self.credentials = {ACCESS_KEY: (SECRET_KEY, "")}  # The secret and the session token of each key.
         self.is_versioned = False  # It only says so.
         self.storage_classes: dict[str, str] = {}  # Only listings show them.
+        self.checks_conditions = True
         self.page_size = 1000
         self.delay_seconds = 0.0
         self.delayed = set(METHODS)
@@ -205,6 +206,8 @@ class S3Mock(MockServer):
         if request.query.keys() & {"uploads", "uploadId"}:
             return self.multipart(request)
         if request.method == "PUT":
+            if self.checks_conditions and request.headers.get("if-none-match") == "*" and request.key in self.objects:
+                return failure(412, "PreconditionFailed")
             self.store(request.key, request.body)
             return MockResponse()
         if request.method == "DELETE":

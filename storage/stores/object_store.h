@@ -45,6 +45,11 @@ class ObjectStore {
 
   // Writes an object durably, and returns its size.  The object appears whole or not at all.
   virtual StoreResult<std::uint64_t> put(const std::string& name, const Source& source) = 0;
+  // Writes a small object only if it does not exist.  Without the permission to list, S3 rejects a read of a missing
+  // object as it rejects a forbidden one.  Only S3 is asked.
+  virtual StoreResult<> create(const std::string&, ByteView) {
+    return StoreError{StoreError::Kind::rejected, "the store has no conditional writes"};
+  }
   // Fills `into` from `position` on.  Fails with `damaged` if the object ends before.
   virtual StoreResult<> read(const std::string& name, std::uint64_t position, MutableByteView into) = 0;
   // Returns a whole object.  Fails with `damaged` if it is larger than `bytes_max`.

@@ -21,6 +21,7 @@ class RateLimitedStore final : public ObjectStore {
       return StoreError{StoreError::Kind::unavailable, "the store is closed"};
     });
   }
+  StoreResult<> create(const std::string& name, ByteView bytes) override { return store_->create(name, bytes); }
   StoreResult<> read(const std::string& name, std::uint64_t position, MutableByteView into) override {
     return store_->read(name, position, into);
   }

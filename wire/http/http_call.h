@@ -28,9 +28,8 @@ struct HttpCall {
   ByteView body{};
   std::stop_token stop{};  // Ends the call as the deadline does.
 
-  std::string ca_file{};              // The trusted authorities in PEM.  Empty: those of the system.
-  std::string trusted_pem{};          // Replaces ca_file.  As in Java, its certificates need not be roots.
-  bool trusts_intermediates = false;  // Whether that also holds without trusted_pem.
+  std::string ca_file{};      // The trusted authorities in PEM, which need not be roots.  Empty: those of the system.
+  std::string trusted_pem{};  // Replaces ca_file.
   bool checks_certificate = true;
   bool checks_host_name = true;  // Whether the server's certificate must name the host.
   bool bypasses_proxy = false;

@@ -132,8 +132,6 @@ class Transfer {
     set(CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2});
     if (!call_.checks_certificate) set(CURLOPT_SSL_VERIFYPEER, 0L);
     if (!call_.checks_certificate || !call_.checks_host_name) set(CURLOPT_SSL_VERIFYHOST, 0L);
-    if (call_.trusted_pem.empty() && !call_.trusts_intermediates)
-      set(CURLOPT_SSL_OPTIONS, long{CURLSSLOPT_NO_PARTIALCHAIN});
     // libcurl does not read these variables of OpenSSL.
     const char* const file = variable("SSL_CERT_FILE");
     const char* const directory = variable("SSL_CERT_DIR");

@@ -4,10 +4,13 @@
 
 import base64
 import json
+import threading
 import time
 import unittest
 import urllib.parse
+from collections.abc import Callable
 
+from harness.free_ports import free_ports
 from harness.polling import eventually
 from harness.s3_mock import ACCESS_KEY, BUCKET, REGION, SECRET_KEY, MockRequest, MockResponse, MockServer, S3Mock
 from harness.s3_mock import document, elements, failure, iso_time
@@ -18,11 +21,18 @@ from storage.tiering.store_case import ODD_PREFIX, STORAGE, StoreCase, without_k
 ROLE = "arn:aws:iam::1:role/kafka"
 ROLES_PATH = "/latest/meta-data/iam/security-credentials/"
 KEYS = {"AWS_ACCESS_KEY_ID": ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": SECRET_KEY}
+# If the profile were ignored, the request would go to a proxy that does not exist, and not to Amazon.
+OWN_ENDPOINTS = {"AWS_ENDPOINT_URL_S3": "", "AWS_ENDPOINT_URL": "", "https_proxy": "http://127.0.0.1:0"}
 PROFILE_KEYS = f"aws_access_key_id = {ACCESS_KEY} # comment\r\naws_secret_access_key={SECRET_KEY}\n"
 
 
 def form_of(request: MockRequest) -> dict[str, str]:
     return dict(urllib.parse.parse_qsl(request.body.decode()))
+
+
+def busy_at_first(status: int, respond: Callable[[MockRequest], MockResponse]) -> Callable[[MockRequest], MockResponse]:
+    failures = [MockResponse(status)] * 2
+    return lambda request: failures.pop() if failures else respond(request)
 
 
 class Aws(StoreCase):
@@ -90,6 +100,41 @@ class Aws(StoreCase):
         for name, cause in (("link", "No such file"), ("malformed", "line 2"), ("", "directory")):
             self.refuses(f"cannot read.*{cause}", self.store, {"AWS_SHARED_CREDENTIALS_FILE": f"~/{name}"})
         self.refuses(f"{self.s3.url}.*cannot read", self.store | {f"{STORAGE}aws.credentials.file": str(self.folder / "missing")})
+
+    def test_a_profile_names_the_endpoint(self) -> None:
+        store = {"muir.tiered.url": f"s3://{BUCKET}?region={REGION}"}
+        for lines in f"ENDPOINT_URL={self.s3.url}", f"endpoint_url=x\nservices=own\n[services own]\ns3 =\n  endpoint_url = {self.s3.url}":
+            self.s3.requests.clear()
+            self.starts(store, KEYS | {"AWS_CONFIG_FILE": self.file("config", f"[default]\n{lines}"), **OWN_ENDPOINTS})
+            self.assertTrue(self.s3.requests)
+
+    def test_a_busy_service_is_asked_again_and_does_not_stop_the_start(self) -> None:
+        variables = {"AWS_EC2_METADATA_DISABLED": "false", "AWS_EC2_METADATA_SERVICE_ENDPOINT": self.service.url}
+        self.service.respond = busy_at_first(503, self.respond)
+        self.starts(self.store, variables)
+        self.service.respond = lambda _: MockResponse(429)
+        self.starts(self.store, variables, "The tiered store is unavailable")
+
+    def test_a_role_need_not_list_the_bucket(self) -> None:
+        def deny(request: MockRequest) -> MockResponse | None:
+            is_denied = request.method == "GET" and (request.key not in self.s3.objects or request.key in unreadable)
+            return failure(403, "AccessDenied") if is_denied else None
+
+        unreadable: list[str] = []
+        self.s3.intercept, self.s3.checks_conditions = deny, False
+        self.refuses("s3:ListBucket.*no conditional writes", self.s3.settings())
+        self.s3.checks_conditions = True
+        self.starts(self.s3.settings(), line="need the permission to list the bucket")
+        topic = self.topic().create()
+        topic.verify(0, topic.fill_store(3))
+        # An owner whose mark cannot be read is not replaced.
+        (mark,) = (key for key in self.s3.keys() if key.endswith("/owner"))
+        unreadable.append(mark)
+        self.s3.objects[mark] = b"another owner"
+        self.s3.requests.clear()
+        self.starts(self.s3.settings(), line="The tiered store is unavailable")
+        eventually("an attempt", lambda: any((one.method, one.key) == ("PUT", mark) for one in self.s3.requests.copy()))
+        self.assertEqual(self.s3.objects[mark], b"another owner")
 
     def test_container(self) -> None:
         full = {"AWS_CONTAINER_CREDENTIALS_FULL_URI": f"{self.service.url}/path-secret"}
@@ -174,6 +219,22 @@ class Google(StoreCase):
         self.assertEqual(form_of(self.service.requests[0])["subject_token"], "jwt-secret")
         self.assertEqual(self.service.requests[1].headers["authorization"], "Bearer federated-secret")
 
+    def test_the_login_of_gcloud_may_impersonate_a_service_account(self) -> None:
+        user = {"type": "authorized_user", "client_id": "c", "client_secret": "client-secret", "refresh_token": "1//refresh-secret"}
+        self.starts(self.store, {"GOOGLE_APPLICATION_CREDENTIALS": self.file("key", json.dumps(user | {"token_uri": self.service.url}))})
+        self.assertEqual(form_of(self.service.requests[0]) | {"type": "authorized_user"}, user | {"grant_type": "refresh_token"})
+        key = {"type": "impersonated_service_account", "source_credentials": user | {"token_uri": f"{self.service.url}/sts"},
+               "service_account_impersonation_url": f"{self.service.url}/a@b:generateAccessToken"}
+        self.starts(self.store, {"GOOGLE_APPLICATION_CREDENTIALS": self.file("key", json.dumps(key))})
+        self.assertIn("Bearer federated-secret", [one.headers.get("authorization") for one in self.service.requests])
+
+    def test_the_metadata_server_may_begin_late(self) -> None:
+        (port,) = free_ports(1)
+        late = threading.Timer(1, lambda: self.enterContext(MockServer(self.respond, port=port)))
+        late.start()
+        self.starts(self.store, {"GCE_METADATA_HOST": f"127.0.0.1:{port}"})
+        late.join()
+
     def test_an_invalid_key_file_fails_the_requests(self) -> None:
         for text, cause in (("a-secret", "must be JSON"), (" " * 70_000, "too large"), ('{"type":"external_account"}', "only a file"),
                             ('{"type":"service_account"}', "token_uri")):
@@ -184,7 +245,7 @@ class Google(StoreCase):
 
 class Azure(StoreCase):
     def test_each_source_of_tokens(self) -> None:
-        blobs = self.enterContext(S3Mock())  # The three requests of the probe are the same in both protocols.
+        blobs = self.enterContext(S3Mock())  # The probe's requests for objects are the same in both protocols.
         blobs.intercept = lambda one: blobs.execute(one) if one.headers["authorization"] == "Bearer token-secret" else failure(403, "No")
         token = json.dumps({"access_token": "token-secret", "expires_in": 3600}).encode()
         service = self.enterContext(MockServer(lambda _: MockResponse(200, token)))
@@ -199,6 +260,8 @@ class Azure(StoreCase):
             self.starts(store, variables)
             request = service.requests.pop()
             self.assertLessEqual(expected.items(), {"path": request.path, **request.headers, **form_of(request)}.items())
+        service.respond = busy_at_first(410, service.respond)
+        self.starts(store, {"AZURE_POD_IDENTITY_AUTHORITY_HOST": service.url})
         service.respond = lambda _: MockResponse(401, b'{"error":"invalid_client"}')
         self.refuses("401 invalid_client", store, application | {"AZURE_CLIENT_SECRET": "wrong-secret"})
 

@@ -13,6 +13,8 @@ import unittest
 from harness.paths import ROOT
 from harness.polling import eventually
 from harness.s3_mock import BUCKET, REGION, MockRequest, MockResponse, MockServer, S3Mock, document, elements, failure
+from harness.security.certificates import Authority
+from harness.test_cache import step
 from harness.tiering import AIVEN, EARLIEST_LOCAL, SEGMENT_RECORDS, encryption, value_at
 from storage.tiering.store_case import ODD_PREFIX, SMALL_PARTS, STORAGE, StoreCase, without_keys
 
@@ -105,6 +107,10 @@ class S3(StoreCase):
         self.refuses("certificate", settings)
         self.starts(settings, {"AWS_CA_BUNDLE": str(CERTIFICATES / "ca.pem")})
         self.starts(settings | {f"{STORAGE}aws.certificate.check.enabled": "false"})
+        self.file("ca.pem", (CERTIFICATES / "ca.pem").read_text())
+        step("openssl", "rehash", self.folder)
+        other = Authority(self.folder / "other", "other")
+        self.starts(settings, {"SSL_CERT_DIR": str(self.folder), "SSL_CERT_FILE": str(other.certificate)})
 
     def test_the_bucket_is_in_the_host_name_and_a_proxy_is_used(self) -> None:
         def forward(request: MockRequest) -> MockResponse:

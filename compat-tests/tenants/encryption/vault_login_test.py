@@ -3,6 +3,7 @@
 """How a broker gets, renews and replaces its token for Vault.  `./dev suites vault` runs this with the real server."""
 
 import contextlib
+import itertools
 import pathlib
 import secrets
 import tempfile
@@ -15,6 +16,7 @@ from harness.disk.marked_records import create_tenant, create_topic_on
 from harness.free_ports import free_ports
 from harness.kubernetes_api import KubernetesApi
 from harness.polling import eventually
+from harness.s3_mock import MockRequest, MockResponse, MockServer
 from harness.security.authorization_server import AuthorizationServer
 from harness.security.transit_server import INVALID_TOKEN, TransitServer, replace_text
 from tenants.encryption.key_case import SETTINGS, KeyTest, admin_page
@@ -83,6 +85,17 @@ class Logins(KeyTest):
         eventually("the second login", lambda: self.count("Logged in to Vault") >= 2, pause=0.2)
         self.assert_reaches_server()
         self.assertEqual(self.count("Failed to"), 0)
+
+    def test_a_standby_may_redirect_or_lag_behind(self) -> None:
+        def respond(request: MockRequest) -> MockResponse:
+            return MockResponse(next(statuses), headers={"Location": location + request.path})
+
+        statuses, location = itertools.cycle((412, 307)), f"https://127.0.0.1:{self.server.port}"
+        standby = self.enterContext(MockServer(respond))
+        self.start({"url": f"{standby.url}/v1/transit"})
+        self.assert_reaches_server()
+        location = standby.url.replace("127.0.0.1", "vault.invalid")
+        eventually("http is not followed", lambda: self.count("redirects to another machine by http"))
 
     def test_a_revoked_token_is_replaced_and_a_denied_one_is_not(self) -> None:
         self.write_secret(self.server.add_approle(self.tenant, self.tenant))

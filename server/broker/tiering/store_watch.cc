@@ -29,9 +29,12 @@ Task<void> StoreWatch::check_owner() {
   const auto check = [&] { return claim->check(store); };
   auto verdict = co_await pool_.run(check);
   if (verdict && verdict->standing == unmarked) {
-    const auto is_adopted = co_await adopt(*claim);
+    const auto is_adopted = co_await adopt(*claim, false);
     if (!is_adopted) verdict = is_adopted.error();
     if (is_adopted && *is_adopted) verdict = StoreClaim::Verdict{owner};
+  } else if (!verdict && verdict.error().kind == storage::StoreError::Kind::rejected && !claim->is_restored()) {
+    const auto is_adopted = co_await adopt(*claim, true);
+    if (is_adopted && *is_adopted) verdict = co_await pool_.run(check);
   }
   if (verdict) context_.is_owner = verdict->standing == owner;
   const std::string problem = verdict ? verdict->reason : verdict.error().message;
@@ -51,7 +54,7 @@ Task<void> StoreWatch::check_owner() {
 }
 
 // A store is this cluster's if it has most of its newest segments, or if there are none yet.
-Task<storage::StoreResult<bool>> StoreWatch::adopt(StoreClaim claim) {
+Task<storage::StoreResult<bool>> StoreWatch::adopt(StoreClaim claim, bool may_be_marked) {
   const auto newest = co_await metadata_.some_newest_segments();
   if (!newest) co_return storage::StoreError{.message = "__remote_log_metadata cannot be read yet"};
   const OwnedStore& store = *context_.broker.owned;
@@ -63,7 +66,8 @@ Task<storage::StoreResult<bool>> StoreWatch::adopt(StoreClaim claim) {
       missing += found ? 0 : 1;
     }
     if (missing > newest->size() / 4) return false;
-    if (const auto taken = claim.take(store.unchecked()); !taken) return taken.error();
+    const auto taken = may_be_marked ? claim.take_if_unmarked(store.unchecked()) : claim.take(store.unchecked());
+    if (!taken) return taken.error();
     return true;
   };
   co_return co_await pool_.run(find_and_mark);

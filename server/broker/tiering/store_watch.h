@@ -20,7 +20,7 @@ class StoreWatch {
  private:
   static constexpr std::size_t kThreads = 3;
 
-  Task<storage::StoreResult<bool>> adopt(StoreClaim claim);
+  Task<storage::StoreResult<bool>> adopt(StoreClaim claim, bool may_be_marked);
 
   TieringContext& context_;
   RemoteMetadata& metadata_;

@@ -26,8 +26,10 @@ std::optional<std::int64_t> machine_memory(const std::string& root) {
 
 std::optional<std::int64_t> memory_limit(const std::string& root) {
   std::optional<std::int64_t> least = machine_memory(root);
-  const auto limit = least_in_groups(root, "memory", "memory.max", "memory.limit_in_bytes");
-  if (limit) least = std::min(*limit, least.value_or(*limit));
+  for (const char* const file : {"memory.max", "memory.high"}) {  // Above the second, the kernel stalls the process.
+    const auto limit = least_in_groups(root, "memory", file, "memory.limit_in_bytes");
+    if (limit) least = std::min(*limit, least.value_or(*limit));
+  }
   return least;
 }
 

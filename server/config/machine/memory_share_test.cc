@@ -32,6 +32,8 @@ TEST_F(MemoryLimit, IsThatOfTheGroup) {
   write("proc/self/cgroup", "0::/muir\n");
   write("sys/fs/cgroup/muir/memory.max", "268435456\n");
   EXPECT_EQ(limit(), 256 * kMiB);
+  write("sys/fs/cgroup/muir/memory.high", "134217728\n");
+  EXPECT_EQ(limit(), 128 * kMiB);
 }
 
 TEST_F(MemoryLimit, IsThatOfAGroupAboveIfThatIsLess) {

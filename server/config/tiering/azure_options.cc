@@ -80,7 +80,6 @@ ConfigResult<AzureOptions> AzureOptions::read(const StoreOptions& options) {
   } else if (!url->is_https && !url->is_loopback()) {
     return options.error("storage.azure.endpoint.url", "must use https, because requests carry a bearer token");
   }
-  cloud.transport.trusted_file = storage::cloud_variable("SSL_CERT_FILE");
   cloud.retries = {4, std::chrono::milliseconds(800), std::chrono::seconds(4)};
   cloud.part_bytes = options.values.int32("storage.azure.upload.block.size");
   return AzureOptions{std::move(cloud), storage::uri_escaped(account->sas_token, "%&=+/:,")};

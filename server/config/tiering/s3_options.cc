@@ -17,7 +17,6 @@ namespace muir::server {
 namespace {
 
 using storage::AwsProvider;
-using storage::cloud_variable;
 
 constexpr std::pair<const char*, AwsProvider> kAwsProviders[] = {
     {"Default", AwsProvider::first_configured},
@@ -112,7 +111,7 @@ ConfigResult<storage::CloudUrl> read_bucket_url(const StoreOptions& options, con
   if (!storage::is_word_with(bucket, "._-") || bucket.starts_with('.'))
     return options.error("storage.s3.bucket.name", "must be the name of a bucket");
   std::string endpoint = options.text("storage.s3.endpoint.url");
-  if (endpoint.empty()) endpoint = cloud_variable("AWS_ENDPOINT_URL_S3", cloud_variable("AWS_ENDPOINT_URL"));
+  if (endpoint.empty()) endpoint = storage::aws_endpoint("s3");
   if (endpoint == kGoogleEndpoint) endpoint = default_google_endpoint();
   if (region.uses_fips && region.name.starts_with("cn-"))
     return options.error("storage.s3.region", "is in China, where S3 has no FIPS endpoint");
@@ -122,8 +121,9 @@ ConfigResult<storage::CloudUrl> read_bucket_url(const StoreOptions& options, con
                          "or AWS_ENDPOINT_URL is no FIPS endpoint, but the settings of AWS ask for one");
   auto url = storage::CloudUrl::parse(endpoint.empty() ? region.s3_endpoint() : endpoint);
   if (!url)
-    return options.error("storage.s3.endpoint.url",
-                         "or AWS_ENDPOINT_URL must have the form http[s]://HOST[:PORT][/PATH]");
+    return options.error(
+        "storage.s3.endpoint.url",
+        "or AWS_ENDPOINT_URL or the endpoint_url of the profile must have the form http[s]://HOST[:PORT][/PATH]");
   const bool prefers_path = options.values.is_null(kPathStyle) ? !endpoint.empty() : options.values.boolean(kPathStyle);
   const bool is_address =
       url->host().starts_with('[') || url->host().find_first_not_of("0123456789.") == std::string::npos;
@@ -152,7 +152,7 @@ ConfigResult<S3Options> S3Options::read(const StoreOptions& options) {
   if (const auto read = read_credentials(options, region, store); !read) return read.error();
   if (const auto read = read_server_side_encryption(options, store.s3); !read) return read.error();
   storage::CloudSettings& cloud = store.cloud;
-  cloud.transport.trusted_file = cloud_variable("AWS_CA_BUNDLE", cloud_variable("SSL_CERT_FILE"));
+  cloud.transport.trusted_file = storage::aws_setting("AWS_CA_BUNDLE", "ca_bundle");
   if (!values.boolean("storage.aws.certificate.check.enabled"))
     cloud.transport.unverified_authority = bucket->authority;
   cloud.part_bytes = values.int32("storage.s3.multipart.upload.part.size");

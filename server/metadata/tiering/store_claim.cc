@@ -69,6 +69,11 @@ storage::StoreResult<> StoreClaim::take(const TieredStore& store, bool is_releas
       *store.objects, folder(store) + "owner");
 }
 
+storage::StoreResult<> StoreClaim::take_if_unmarked(const TieredStore& store) const {
+  return store.objects->create(folder(store) + "owner",
+                               StateEntries{{"owner", name}, {"place", place_of_store(store)}}.encode());
+}
+
 storage::StoreResult<> remember_store(const std::string& folder, const TieredStore& store) {
   const auto files = storage::open_file_store(folder);
   auto stored = StateEntries::load(*files, kKnownStoreFile);

@@ -34,6 +34,7 @@ struct StoreClaim {
   // These read or write the object that names the owner.  They block.
   storage::StoreResult<Verdict> check(const TieredStore& store) const;
   storage::StoreResult<> take(const TieredStore& store, bool is_released = false) const;
+  storage::StoreResult<> take_if_unmarked(const TieredStore& store) const;  // For a store that rejects check().
   storage::StoreResult<> release(const TieredStore& store) const { return take(store, true); }
 
   bool operator==(const StoreClaim&) const = default;

@@ -12,6 +12,7 @@
 #include "server/runtime/log.h"
 #include "server/runtime/troubles.h"
 #include "wire/base/read_file.h"
+#include "wire/base/stoppable_sleep.h"
 
 namespace muir::server {
 namespace {
@@ -26,6 +27,28 @@ void hide_secret(std::string& text, std::string_view secret) {
   if (secret.empty()) return;
   for (auto at = text.find(secret); at != std::string::npos; at = text.find(secret, at + secret.size()))
     text.replace(at, secret.size(), secret.size(), '*');
+}
+
+// Like Vault's own client, it follows one redirect of a standby, and repeats a request that came too early for one
+// (412).
+HttpCallResult call_vault(std::string url, const HttpCall& request) {
+  constexpr int kRetriesMax = 3;
+  Backoff pauses(std::chrono::milliseconds(200), std::chrono::seconds(1));
+  bool is_redirected = false;
+  for (int retries = 0;;) {
+    auto response = call_url(url, request);
+    if (!response) return response;
+    const int status = response->status;
+    if ((status == 301 || status == 302 || status == 307) && !std::exchange(is_redirected, true)) {
+      auto target = redirect_target(url, *response);
+      if (!target) return target.error();
+      url = std::move(*target);
+    } else if (status != 412 || ++retries > kRetriesMax ||
+               std::chrono::steady_clock::now() + 2 * pauses.length() > request.deadline ||
+               !sleep_unless_stopped(pauses.next(), request.stop)) {
+      return response;
+    }
+  }
 }
 
 std::chrono::steady_clock::time_point renewal_time(std::chrono::milliseconds lease) {
@@ -91,7 +114,7 @@ TransitResult<TransitResponse> TransitSession::send(const std::string& url, std:
                          .body = as_bytes(body),
                          .stop = stop,
                          .ca_file = settings_.ca_file};
-  auto response = call_url(url, request);
+  auto response = call_vault(url, request);
   is_silent_ = !response && SteadyClock::now() >= request.deadline;
   if (!response) return session_failure(response.error().message);
   if (!response->is_success()) hide_secret(response->body, token.empty() ? secret : token);

@@ -98,12 +98,8 @@ class AwsLookup {
     const bool is_missing = has_variable("AWS_PROFILE") && !profiles->contains(profile_name());
     if (is_missing || names_credentials((*profiles)[profile_name()])) return from_profile(profile_name(), 0);
     if (has_variable(kRelativeUri) || has_variable(kFullUri)) return from_container();
-    auto credentials = from_instance();
-    if (credentials) return credentials;
-    return store_rejection(
-        "found no credentials in the settings, the environment, the shared files, or the container's or instance's "
-        "service: " +
-        credentials.error().message);
+    return as_last_source(from_instance(CredentialService::guessed),
+                          "the shared files, or the container's or instance's service");
   }
 
   CredentialResult from_web_identity() {
@@ -122,8 +118,10 @@ class AwsLookup {
 
   CredentialResult assume(CloudFields role, const CloudCredentials* caller) {
     const AwsRegion region = AwsRegion::named(region_);
-    const auto url = url_in_variable("AWS_ENDPOINT_URL_STS", cloud_variable("AWS_ENDPOINT_URL", region.sts_endpoint()));
-    if (!url) return url.error();
+    const std::string endpoint = aws_endpoint("sts");
+    const auto url = CloudUrl::parse(endpoint.empty() ? region.sts_endpoint() : endpoint);
+    if (!url)
+      return store_rejection("AWS_ENDPOINT_URL_STS or endpoint_url must have the form http[s]://HOST[:PORT][/PATH]");
     role.emplace("Action", caller == nullptr ? "AssumeRoleWithWebIdentity" : "AssumeRole");
     role.emplace("Version", "2011-06-15");
     role.emplace("RoleSessionName", cloud_variable("AWS_ROLE_SESSION_NAME", "muir"));
@@ -176,7 +174,7 @@ class AwsLookup {
     return ask_for_credentials(transport_, *request, parse_aws_credentials);
   }
 
-  CredentialResult from_instance() {
+  CredentialResult from_instance(CredentialService service = CredentialService::configured) {
     if (variable_is("AWS_EC2_METADATA_DISABLED", "true")) return store_rejection("AWS_EC2_METADATA_DISABLED is true");
     const bool is_ipv6 = variable_is("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE", "IPv6");
     const auto url = url_in_variable("AWS_EC2_METADATA_SERVICE_ENDPOINT",
@@ -184,12 +182,12 @@ class AwsLookup {
     if (!url) return url.error();
     CloudRequest request{.method = "PUT", .url = url->below("latest/api/token"), .bypasses_proxy = true};
     request.headers["x-aws-ec2-metadata-token-ttl-seconds"] = "300";
-    const auto token = ask_service(transport_, request, kInstanceTokenTimeout);
+    const auto token = ask_service(transport_, request, service, kInstanceTokenTimeout);
     // With a hop limit of 1, a container gets no token.  Version 1 of the service needs none.
     if (!token && variable_is("AWS_EC2_METADATA_V1_DISABLED", "true")) return token.error();
     request = {.url = url->below("latest/meta-data/iam/security-credentials/"), .bypasses_proxy = true};
     if (token) request.headers["x-aws-ec2-metadata-token"] = *token;
-    const auto roles = ask_service(transport_, request);
+    const auto roles = ask_service(transport_, request, service);
     if (!roles) return roles.error();
     request.url = request.url.below(uri_escaped(roles->substr(0, roles->find_first_of("\r\n")), "+=,@"));
     return ask_for_credentials(transport_, request, parse_aws_credentials);

@@ -16,5 +16,11 @@ TEST(AwsProfiles, AllowCommentsContinuationsAndWindowsFiles) {
     EXPECT_FALSE(parse_aws_profiles(text, false, profiles)) << text;
 }
 
+TEST(AwsProfiles, AreReadAsByBotocore) {
+  AwsProfiles profiles;
+  ASSERT_TRUE(parse_aws_profiles("[profile \"a b\"]\nAWS_SECURITY_TOKEN: x=y\n[services s]\nS3=u:1", true, profiles));
+  EXPECT_EQ(profiles, (AwsProfiles{{"a b", {{"aws_session_token", "x=y"}}}, {"services s", {{"s3", "u:1"}}}}));
+}
+
 }  // namespace
 }  // namespace muir::storage

@@ -33,10 +33,8 @@ CredentialResult token_of_managed_identity(CloudTransport& transport) {
     request.headers["x-identity-header"] = cloud_variable("IDENTITY_HEADER");
   else
     request.headers["metadata"] = "true";
-  auto token = ask_for_token(transport, request);
-  if (token || is_container) return token;
-  return store_rejection("found no credentials in the settings, the environment or the instance's service: " +
-                         token.error().message);
+  if (is_container) return ask_for_token(transport, request);
+  return as_last_source(ask_for_token(transport, request, CredentialService::guessed), "or the instance's service");
 }
 
 }  // namespace

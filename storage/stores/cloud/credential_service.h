@@ -34,15 +34,26 @@ StoreResult<std::string> read_token_file(const std::string& path);
 // Returns a POST request.  `form` must outlive it.
 CloudRequest form_request(CloudUrl url, const std::string& form);
 
-// Returns the body of a successful response.
-StoreResult<std::string> ask_service(CloudTransport& transport, CloudRequest request,
+enum class CredentialService : std::uint8_t {
+  configured,
+  guessed,          // No response means that this machine has no such service, which is a rejection.
+  guessed_or_late,  // The same, but it may begin to listen some seconds after a container has started.
+};
+
+// Returns the body of a successful response.  Repeats the request for some seconds while the service is busy.
+StoreResult<std::string> ask_service(CloudTransport& transport, CloudRequest request, CredentialService service,
                                      std::chrono::milliseconds timeout = kCredentialTimeout);
 
+// Adds to a rejection where credentials were looked for.
+CredentialResult as_last_source(CredentialResult result, std::string_view places);
+
 CredentialResult ask_for_credentials(CloudTransport& transport, const CloudRequest& request,
-                                     std::optional<CloudCredentials> (*parse)(std::string_view));
+                                     std::optional<CloudCredentials> (*parse)(std::string_view),
+                                     CredentialService service = CredentialService::configured);
 
 // Returns the bearer token in a response of Microsoft or Google.
-CredentialResult ask_for_token(CloudTransport& transport, const CloudRequest& request);
+CredentialResult ask_for_token(CloudTransport& transport, const CloudRequest& request,
+                               CredentialService service = CredentialService::configured);
 
 inline StoreError store_rejection(std::string message) { return {StoreError::Kind::rejected, std::move(message)}; }
 

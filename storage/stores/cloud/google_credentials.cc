@@ -95,13 +95,47 @@ StoreResult<CredentialSource> external_account_source(const CloudFields& fields)
     return store_rejection("only a file is supported as credential_source");
   const auto url = token_url_in(fields, "token_url");
   if (!url) return url.error();
+  return [fields, url](CloudTransport& transport) { return exchange_token(transport, *url, fields); };
+}
+
+// `gcloud auth application-default login` writes such a file.
+StoreResult<CredentialSource> user_source(CloudFields fields) {
+  fields.emplace("token_uri", "https://oauth2.googleapis.com/token");
+  const auto url = token_url_in(fields, "token_uri");
+  if (!url) return url.error();
+  CloudFields grant{{"grant_type", "refresh_token"}};
+  for (const char* const key : {"client_id", "client_secret", "refresh_token"})
+    if ((grant[key] = field_of(fields, key)).empty()) return store_rejection(fmt::format("{} is missing", key));
+  return [url, form = query_of(grant)](CloudTransport& transport) {
+    return ask_for_token(transport, form_request(*url, form));
+  };
+}
+
+StoreResult<CredentialSource> own_source(const CloudFields& fields) {
+  if (field_of(fields, "type") == "service_account") return service_account_source(fields);
+  if (field_of(fields, "type") == "external_account") return external_account_source(fields);
+  if (field_of(fields, "type") == "authorized_user") return user_source(fields);
+  CloudCredentials fixed{.token = field_of(fields, "access_token")};
+  if (!fixed.token.empty()) return [fixed](CloudTransport&) { return fixed; };
+  return store_rejection(
+      "it must be JSON with an access_token, or with the type service_account, external_account, "
+      "authorized_user or impersonated_service_account");
+}
+
+StoreResult<CredentialSource> impersonating_source(const CloudFields& fields) {
+  constexpr std::string_view kInner = "source_credentials.";
+  CloudFields inner;
+  for (const auto& [key, value] : fields)
+    if (key.starts_with(kInner)) inner[key.substr(kInner.size())] = value;
+  const auto source = own_source(inner.empty() ? fields : inner);
+  if (!source) return source.error();
   const auto account = token_url_in(fields, kImpersonationUrl);
-  if (!account && fields.contains(kImpersonationUrl)) return account.error();
-  return [fields, url, account](CloudTransport& transport) {
-    auto federated = exchange_token(transport, *url, fields);
-    if (!federated || !account) return federated;
+  if (!account) return account.error();
+  return [source, account](CloudTransport& transport) {
+    auto own = (*source)(transport);
+    if (!own) return own;
     const std::string body = fmt::format(R"({{"scope":["{}"]}})", kGoogleScope);
-    const CloudFields headers{{"authorization", "Bearer " + federated->token}, {"content-type", "application/json"}};
+    const CloudFields headers{{"authorization", "Bearer " + own->token}, {"content-type", "application/json"}};
     return ask_for_token(transport, {"POST", *account, {}, headers, muir::as_bytes(body)});
   };
 }
@@ -112,10 +146,8 @@ CredentialResult token_of_metadata_server(CloudTransport& transport) {
   CloudRequest request{.url = url->below("computeMetadata/v1/instance/service-accounts/default/token"),
                        .bypasses_proxy = true};
   request.headers["metadata-flavor"] = "Google";
-  auto token = ask_for_token(transport, request);
-  if (token) return token;
-  return store_rejection("found no credentials in the settings, the environment or Google's metadata server: " +
-                         token.error().message);
+  return as_last_source(ask_for_token(transport, request, CredentialService::guessed_or_late),
+                        "or Google's metadata server");
 }
 
 }  // namespace
@@ -126,11 +158,7 @@ StoreResult<CredentialSource> parse_google_key(std::string_view json) {
   const CloudFields fields = parse_json_fields(json);
   if (fields.contains("universe_domain") && fields.at("universe_domain") != "googleapis.com")
     return store_rejection("only googleapis.com is supported as universe_domain");
-  if (field_of(fields, "type") == "service_account") return service_account_source(fields);
-  if (field_of(fields, "type") == "external_account") return external_account_source(fields);
-  CloudCredentials fixed{.token = field_of(fields, "access_token")};
-  if (!fixed.token.empty()) return [fixed](CloudTransport&) { return fixed; };
-  return store_rejection("it must be JSON with an access_token, or with the type service_account or external_account");
+  return fields.contains(kImpersonationUrl) ? impersonating_source(fields) : own_source(fields);
 }
 
 StoreResult<CredentialSource> find_google_source(std::string path) {

@@ -1,6 +1,7 @@
 #include "storage/stores/cloud/s3_store.h"
 
 #include "storage/stores/cloud/signatures.h"
+#include "wire/base/uuid.h"
 
 namespace muir::storage {
 namespace {
@@ -16,7 +17,24 @@ class S3Store final : public CloudStore {
     return xml_text_at(response->body, "VersioningConfiguration/Status") == "Enabled";
   }
 
+  // A store that ignores the condition would replace the object, so another one is written first.
+  StoreResult<> create(const std::string& name, ByteView bytes) override {
+    const std::string trial = name + "-" + Uuid::random().to_string();
+    if (auto first = put_if_absent(trial, bytes); !first) return first;
+    const auto second = put_if_absent(trial, bytes);
+    if (auto removed = remove(trial); !removed) return removed;
+    if (second) return ObjectStore::create(name, bytes);
+    return second.error().kind == StoreError::Kind::rejected ? put_if_absent(name, bytes) : second;
+  }
+
  private:
+  StoreResult<> put_if_absent(const std::string& name, ByteView bytes) {
+    CloudRequest request = request_for("PUT", name, {}, bytes);
+    request.headers.merge(creation_headers());
+    request.headers["if-none-match"] = "*";
+    return execute(request);
+  }
+
   void authenticate(CloudRequest& request, const CloudCredentials& credentials) const override {
     if (credentials.id.empty()) {
       request.headers["date"] = http_date(system_clock().wall_ms());
