@@ -39,9 +39,16 @@ done
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 
 %preun
-[ "$1" -gt 0 ] || [ ! -d /run/systemd/system ] || systemctl disable --now muir.service || :
+[ "$1" -eq 0 ] || exit 0
+# The archive in /opt/muir uses the same settings, and a unit of the same name.
+[ ! -e /opt/muir ] || [ ! -e /etc/muir/server.properties ] || cp -a /etc/muir/server.properties /etc/muir/server.properties.rpmkept
+grep -qs =/opt/muir/ /etc/systemd/system/muir.service || [ ! -d /run/systemd/system ] || systemctl disable --now muir.service || :
 
 %postun
+if [ -e /etc/muir/server.properties.rpmkept ]; then
+  mv /etc/muir/server.properties.rpmkept /etc/muir/server.properties
+  rm -f /etc/muir/server.properties.rpmsave
+fi
 if [ -d /run/systemd/system ]; then
   systemctl daemon-reload || :
   [ "$1" -eq 0 ] || systemctl try-restart muir.service || :

@@ -28,6 +28,7 @@ install(SCRIPT ${package_dir}/install_service.cmake COMPONENT service)
 set(CPACK_GENERATOR DEB)
 set(CPACK_OUTPUT_FILE_PREFIX ${CMAKE_BINARY_DIR}/package)
 set(CPACK_PROJECT_CONFIG_FILE ${package_dir}/package_version.cmake)
+set(CPACK_PRE_BUILD_SCRIPTS ${package_dir}/move_settings.cmake)
 set(CPACK_POST_BUILD_SCRIPTS ${package_dir}/write_sbom.cmake)
 set(CPACK_MUIR_BUILD_DIR ${CMAKE_BINARY_DIR})
 set(CPACK_PACKAGE_CONTACT "Muir developers")
@@ -45,7 +46,7 @@ set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "ca-certificates, libsasl2-modules-gssapi-mi
 set(CPACK_DEBIAN_PACKAGE_SUGGESTS sasl2-bin)  # saslauthd and saslpasswd2.  The plug-in of sasldb comes with libsasl2-2.
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
-set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${package_dir}/debian/conffiles ${package_dir}/debian/postinst
+set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${package_dir}/debian/preinst ${package_dir}/debian/postinst
     ${package_dir}/debian/prerm ${package_dir}/debian/postrm)
 include(CPack)
 

@@ -89,12 +89,22 @@ class Package(unittest.TestCase):
         self.assertFalse(self.root.inside("/usr/bin/muir").exists())
         self.assertTrue(settings.exists())
         self.assertTrue(self.root.inside(f"{DATA}/meta.properties").exists())
+        self.purge_beside_an_archive(package)
         with timed("purge"):
             self.root.run("apt-get", "purge", "-q", "-y", "muir")
         self.assertFalse(settings.parent.exists())
         self.assertFalse(self.root.inside(DATA).exists())
         self.install_by_cmake()
         self.upgrade_an_image({"muir-previous": previous, "muir-current": package})
+
+    def purge_beside_an_archive(self, package: pathlib.Path) -> None:
+        """Leaves the package installed again."""
+        self.root.inside(PREFIX).mkdir()
+        self.root.run("apt-get", "purge", "-q", "-y", "muir")
+        self.root.install(package)
+        self.assertIn("log.retention.hours=24", self.root.inside(SETTINGS).read_text(encoding="utf-8"))
+        self.assertTrue(self.root.inside(f"{DATA}/meta.properties").exists())
+        self.root.inside(PREFIX).rmdir()
 
     def install_by_cmake(self) -> None:
         """Where the libraries and the user are already: the package has left them."""

@@ -80,6 +80,9 @@ class Files(unittest.TestCase):
         settings.write_text("# written since\n")
         step(*rpm, "--install", "--nodeps", package)
         self.assertEqual(settings.read_text(), "# written since\n")
+        root.run("mkdir", "/opt/muir")
+        step(*rpm, "--erase", "muir")
+        self.assertEqual(settings.read_text(), "# written since\n", "the archive uses the settings")
 
     def test_a_purge_spares_the_data_of_another_installation(self) -> None:
         root = CleanRoot(self.folder / "root")
