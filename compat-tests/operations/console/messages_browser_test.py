@@ -176,6 +176,14 @@ class Messages(unittest.TestCase):
         self.open("reports", "/0/1")
         browser.find(".error", "no committed message at offset 1")
 
+    def test_a_row_shows_escaped_letters_and_opens_at_any_cell(self) -> None:
+        self.node.create_topic("names", 1)
+        self.node.produce("names", 0, [json.dumps({"name": "Müller", "mark": "\u202e"}).encode()])
+        self.open("names")
+        self.browser.find("summary", '"Müller", "mark": "\\u202e"')
+        self.browser.click(".messages td.key")
+        self.browser.find("pre", '"name": "Müller"')
+
     def test_exports_keep_text_bytes_and_tombstones(self) -> None:
         browser = self.browser
         self.node.create_topic("users")

@@ -81,7 +81,8 @@ def populate(api: ConsoleCluster, host: Host) -> None:
 class LargeCluster(unittest.TestCase):
     def setUp(self) -> None:
         self.api = ConsoleCluster(self.enterContext(contextlib.ExitStack()))
-        settings = {**AUTHORIZER, **ENABLED, "muir.tenants.usage.interval.ms": "10000", "muir.undelete.retention.ms": "86400000"}
+        settings = {**AUTHORIZER, **ENABLED, "muir.tenants.usage.interval.ms": "10000", "muir.undelete.retention.ms": "86400000",
+                    "muir.admin.console.name": "Shop"}
         hosts = [Host(node, **settings) for node in self.api.nodes]
         self.api.start()
         populate(self.api, hosts[0])
@@ -102,6 +103,14 @@ class LargeCluster(unittest.TestCase):
             browser.click("th button", "Size")
             self.add_load(12)
             browser.find("td a[href='#/topics/orders/groups']", "200")
+            browser.fill("[type=search]", "_schemas")
+            browser.find("td .badge", "internal")
+            browser.fill("[type=search]", "")
+        elif name == "brokers":
+            browser.find("td:nth-child(6)", "iB")
+            self.assertEqual(sum(int(text.replace(",", "")) for text in browser.texts(".card:first-of-type td:nth-child(5)")),
+                             sum(len(one["replicas"]) for one in self.api.get("log-dirs")["log_dirs"]))
+            self.assertEqual((browser.texts("#cluster"), browser.run("return document.title")), (["Shop"], "Brokers · Shop · Muir"))
         elif name == "groups":
             self.assertEqual(sum(text[0].isdigit() for text in browser.texts("td:last-child")), 200)
             for is_descending in (True, False, True):

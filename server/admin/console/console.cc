@@ -190,6 +190,7 @@ HttpResponse describe_console(const ConsoleSettings& settings, const HttpRequest
     console.insert({{"version", settings.version}, {"commit", settings.commit}});
   else
     console["tenant"] = settings.tenant;
+  if (!settings.cluster_name.empty()) console["cluster_name"] = settings.cluster_name;
   return json_response(kOk, console);
 }
 

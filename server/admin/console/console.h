@@ -19,6 +19,7 @@ struct ConsoleSettings {
   std::int32_t node_id = -1;
   std::string version = {};  // The version of Muir.  It and the commit are empty for a tenant.
   std::string commit = {};
+  std::string cluster_name = {};  // muir.admin.console.name.  Empty for a tenant.
   bool is_writable = false;
   std::string bootstrap_servers;                 // Empty if the console has nothing to connect to.
   std::shared_ptr<const NodeSecurity> security;  // Null: in plaintext, without a login.

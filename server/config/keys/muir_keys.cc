@@ -25,6 +25,8 @@ constexpr ConfigKey kMuirKeys[] = {
     {"muir.admin.console.login.config", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
      "A file with the settings of a Kafka client for a listener with PLAIN or SCRAM, without a password. The users of "
      "that listener may then log in to the console, and act under their own ACLs."},
+    {"muir.admin.console.name", STRING, kNull, any_value(), LOW, read_only, honoured,
+     "The name of the cluster on every screen of the console. Without a value the console shows the cluster's id."},
     {"muir.admin.console.schema.registry.basic.auth.user.info", PASSWORD, kNull, any_value(), LOW, read_only, honoured,
      "`USER:PASSWORD` for the console's schema registry."},
     {"muir.admin.console.schema.registry.bearer.auth.token", PASSWORD, kNull, any_value(), LOW, read_only, honoured,

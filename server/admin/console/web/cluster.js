@@ -10,6 +10,7 @@ const HEALTH_INTERVAL_MS = 5000;
 const NEARLY_FULL = 0.85;
 
 const nodes = (ids) => `${ids.length > 1 ? "Nodes" : "Node"} ${format.list(ids)}`;
+const usedShare = (dir) => 1 - dir.usable_bytes / dir.total_bytes;
 
 function healthTiles(health) {
   const [offline, underReplicated] = [health.offline_partitions.length, health.under_replicated_partitions.length];
@@ -83,19 +84,44 @@ function oldClientsCard(view) {
   return oldClients;
 }
 
+// Sizes need all brokers. They are added when they arrive, and stay unknown if the user may not see them.
+function addDiskUse(view, brokers, list) {
+  get(view, ["log-dirs"]).then((response) => {
+    const dirsOf = Map.groupBy(response.log_dirs, (dir) => dir.broker_id);
+    list.update(brokers.map((broker) => {
+      const dirs = dirsOf.get(broker.id);
+      return !dirs ? broker : {
+        ...broker,
+        replica_count: dirs.flatMap((dir) => dir.replicas).filter((replica) => !replica.is_future).length,
+        size_bytes: Number(format.sum(dirs.map((dir) => dir.size_bytes))),
+        fullest: dirs.filter((dir) => dir.total_bytes).sort((a, b) => usedShare(b) - usedShare(a))[0],
+      };
+    }));
+  }, () => {});
+}
+
+function brokerTable(view, brokers) {
+  const list = table([
+    { title: "Broker", value: (broker) => broker.id, format: (number) => link(`Broker ${number}`, "brokers", number) },
+    { title: "Address", value: (broker) => `${broker.host}:${broker.port}`, format: code },
+    { title: "Rack", value: (broker) => broker.rack, format: format.text },
+    { title: "State", value: (broker) => (broker.is_fenced ? "fenced" : "running"),
+      format: (state, broker) => badge(state, broker.is_fenced ? "bad" : "good") },
+    numberColumn("Partitions", "replica_count"),
+    numberColumn("Logs", "size_bytes", format.bytes),
+    { title: "Fullest disk", format: (_, broker) => broker.fullest && usageBar(broker.fullest) },
+  ], brokers);
+  if (!session.tenant) addDiskUse(view, brokers, list);
+  return list;
+}
+
 export async function brokersScreen(view, id) {
   if (id !== undefined) return [heading(`Broker ${id}`), await configsCard(view, "brokers", id)];
   const cluster = await get(view, ["cluster"]);
   return [
     heading("Brokers", muted("Cluster id"), code(format.text(cluster.cluster_id))),
     warnings(cluster),
-    card(null, table([
-      { title: "Broker", value: (broker) => broker.id, format: (number) => link(`Broker ${number}`, "brokers", number) },
-      { title: "Address", value: (broker) => `${broker.host}:${broker.port}`, format: code },
-      { title: "Rack", value: (broker) => broker.rack, format: format.text },
-      { title: "State", value: (broker) => (broker.is_fenced ? "fenced" : "running"),
-        format: (state, broker) => badge(state, broker.is_fenced ? "bad" : "good") },
-    ], cluster.brokers)),
+    card(null, brokerTable(view, cluster.brokers)),
     card("Features", table([
       { title: "Feature", value: (feature) => feature.name },
       numberColumn("Level", "level"),
@@ -107,7 +133,7 @@ export async function brokersScreen(view, id) {
 
 function usageBar(dir) {
   if (!dir.total_bytes) return null;
-  const used = 1 - dir.usable_bytes / dir.total_bytes;
+  const used = usedShare(dir);
   return bar(used, 1, `${Math.round(100 * used)}% of the file system is used`, used > NEARLY_FULL ? "bad" : "good");
 }
 

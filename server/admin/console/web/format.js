@@ -57,6 +57,15 @@ export function time(milliseconds) {
   return Number.isNaN(date.getTime()) ? String(milliseconds) : date.toISOString().replace("T", " ").replace("Z", "");
 }
 
+// Replaces the escapes of letters, digits and symbols outside of ASCII in a JSON text by the characters. Invisible ones,
+// and those that change the direction of text, keep their escapes.
+export function unescaped(json) {
+  return json.replace(/\\u(d[89ab][\da-f]{2})\\u(d[c-f][\da-f]{2})|\\u([\da-f]{4})|\\./gi, (escape, ...units) => {
+    const character = String.fromCharCode(...units.slice(0, 3).filter(Boolean).map((unit) => parseInt(unit, 16)));
+    return /^(?![\0-\x7f]|\p{Default_Ignorable_Code_Point})[\p{L}\p{M}\p{N}\p{P}\p{S}]$/u.test(character) ? character : escape;
+  });
+}
+
 // Returns a JSON object or array with indentation, or null for any other text. It copies the tokens, because parsing
 // and printing would round large numbers and drop duplicate keys.
 export function indentedJson(source) {
@@ -69,7 +78,7 @@ export function indentedJson(source) {
   const closes = (token) => token === "}" || token === "]";
   let depth = 0;
   const newline = () => "\n" + "  ".repeat(Math.min(depth, JSON_DEPTH_MAX));
-  return source.match(JSON_TOKEN).map((token, index, tokens) => {
+  return unescaped(source).match(JSON_TOKEN).map((token, index, tokens) => {
     depth += opens(token) - closes(token);
     if (opens(token)) return closes(tokens[index + 1]) ? token : token + newline();
     if (closes(token)) return opens(tokens[index - 1]) ? token : newline() + token;

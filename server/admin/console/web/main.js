@@ -76,8 +76,21 @@ class View {
   }
 }
 
+function setTitle() {
+  const names = [main.querySelector("h1")?.textContent, document.getElementById("cluster").textContent, "Muir"];
+  document.title = names.filter(Boolean).join(" · ");
+}
+
+// The id needs a broker, so the first screen does not wait for it.
+async function showClusterName() {
+  const readId = () => get({}, ["cluster"]).then((cluster) => cluster.cluster_id, () => "");
+  document.getElementById("cluster").textContent = session.tenant ?? session.cluster_name ?? await readId();
+  setTitle();
+}
+
 async function loadSession(view) {
   Object.assign(session, await get(view, ["console"]));
+  showClusterName();
   for (const name of ["tenants", "links"]) links.find((link) => link.hash === route(name)).hidden = Boolean(session.tenant);
   document.getElementById("mode").textContent = [
     session.tenant && `Cluster ${session.tenant}`,
@@ -111,7 +124,7 @@ async function openScreen() {
   if (view.signal.aborted) return;
   replace(main, first, view.problems, view.notes, rest);
   main.ariaBusy = "false";
-  document.title = `${main.querySelector("h1").textContent} · Muir`;
+  setTitle();
   if (!isFirst) main.focus({ preventScroll: true });
 }
 

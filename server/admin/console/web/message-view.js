@@ -38,7 +38,9 @@ function preview(data, nullText) {
   // The type and the version of an internal record would fill the cell.
   const text = data.decoded?.format === "internal" ? data.decoded.text.replace(/^.*?"data":|}$/g, "") : readable(data);
   if (text === "") return muted("empty");
-  return text === undefined ? muted(`binary, ${format.bytes(data.size)}`) : code(text.slice(0, PREVIEW_LENGTH));
+  if (text === undefined) return muted(`binary, ${format.bytes(data.size)}`);
+  const beginning = text.slice(0, PREVIEW_LENGTH);
+  return code(/^\s*[{["]/.test(beginning) ? format.unescaped(beginning) : beginning);
 }
 
 // `whole` returns the same data without truncation.
@@ -102,4 +104,10 @@ export const COLUMNS = [
   { title: "Value", value: ({ view, topic, message }) => expandable(view, topic, message) },
 ];
 
-export const messageRow = (view, topic, message) => Object.assign(tableRow(COLUMNS, { view, topic, message }), { message });
+// A click anywhere in the row opens the message, unless it follows a link or selects text.
+function toggleMessage({ target, currentTarget }) {
+  if (!target.closest("a, summary") && getSelection().isCollapsed) currentTarget.querySelector("details").toggleAttribute("open");
+}
+
+export const messageRow = (view, topic, message) =>
+  Object.assign(tableRow(COLUMNS, { view, topic, message }), { message, onclick: toggleMessage });

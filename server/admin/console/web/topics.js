@@ -13,6 +13,8 @@ const RATES_INTERVAL_MS = 10_000;
 const DETAILS_INTERVAL_MS = 60_000;
 const TONES = { offline: "bad", "under-replicated": "warning", "in sync": "good" };
 const stateOf = (isOffline, isUnderReplicated) => (isOffline ? "offline" : isUnderReplicated ? "under-replicated" : "in sync");
+// Kafka's protocol knows the registry's topic as an ordinary one.
+const isInternal = (topic) => topic.is_internal || topic.name === "_schemas";
 const stateBadge = (state) => badge(state, TONES[state]);
 
 function createAction(view) {
@@ -67,7 +69,7 @@ function deleteAction(view, name) {
 function nameCell(name, topic) {
   const state = stateOf(topic.offline_count > 0, topic.under_replicated_count > 0);
   const count = topic.offline_count || topic.under_replicated_count;
-  return [link(name, "topics", name), " ", topic.is_internal && badge("internal"), " ", count > 0 && badge(`${count} ${state}`, TONES[state])];
+  return [link(name, "topics", name), " ", isInternal(topic) && badge("internal"), " ", count > 0 && badge(`${count} ${state}`, TONES[state])];
 }
 
 // Sizes, rates and groups need all brokers. They are added when they arrive, so that a broker that hangs delays only them.
@@ -89,7 +91,7 @@ async function topicList(view) {
   const { topics } = await get(view, ["topics"]);
   const rankOf = (topic) => (topic.offline_count > 0 ? 0 : topic.under_replicated_count > 0 ? 1 : 2);
   const rate = (value) => (value ? format.byteRate(value) : muted(format.byteRate(value)));
-  topics.sort((a, b) => rankOf(a) - rankOf(b) || a.is_internal - b.is_internal);
+  topics.sort((a, b) => rankOf(a) - rankOf(b) || isInternal(a) - isInternal(b));
   const list = table([
     { title: "Topic", value: (topic) => topic.name, format: nameCell },
     numberColumn("Partitions", "partition_count"),
