@@ -28,6 +28,7 @@
 #include "server/process/start/configuration_file.h"
 #include "server/process/start/version.h"
 #include "server/process/upgrade/program_files.h"
+#include "server/runtime/stop_signals.h"
 #include "wire/base/uuid.h"
 
 namespace server = muir::server;
@@ -46,6 +47,7 @@ void keep_some_memory() {
 void set_up_process() {
   server::forbid_core_dumps();
   server::adopt_launcher();
+  server::end_on_signals_as_first_process();
   keep_some_memory();
   server::adopt_kerberos_file();
 }

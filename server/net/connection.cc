@@ -343,8 +343,14 @@ Task<Result<>> Connection::until_unmuted() {
 
 Error Connection::read_failed(Error error) const {
   if (error == NetErrc::frame_size_invalid) {
-    log_warn("Closing connection: frame size is negative or above the limit", field("size", frames_.declared_size()),
-             field("client", session_.client()), field("listener", session_.listener_name), tenant_field(session_));
+    constexpr std::int32_t kHttpGet = 0x47455420, kHttpPost = 0x504f5354, kTlsHandshake = 0x1603;
+    const auto size = frames_.declared_size();
+    LogField cause;
+    if (size == kHttpGet || size == kHttpPost) cause = {"why", "the client speaks HTTP, not Kafka's protocol"};
+    if (size >> 16 == kTlsHandshake) cause = {"why", "the client uses TLS, and this listener does not"};
+    log_warn("Closing connection: frame size is negative or above the limit", field("size", size),
+             field("client", session_.client()), field("listener", session_.listener_name), tenant_field(session_),
+             cause);
   }
   return error;
 }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include <unistd.h>
+
 namespace muir::server {
 namespace {
 
@@ -30,6 +32,14 @@ bool is_stop_requested() {
   ::sigpending(&pending);
   return std::ranges::any_of(
       kSignals, [&](int signal) { return sigismember(&stopping, signal) == 1 && sigismember(&pending, signal) == 1; });
+}
+
+void end_on_signals_as_first_process() {
+  if (::getpid() != 1) return;
+  struct sigaction action{};
+  action.sa_handler = [](int signal) { ::_exit(128 + signal); };
+  for (const int signal : {SIGTERM, SIGINT})
+    if (!is_ignored(signal)) ::sigaction(signal, &action, nullptr);
 }
 
 }  // namespace muir::server

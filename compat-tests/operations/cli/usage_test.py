@@ -2,10 +2,13 @@
 # test compat/cli/usage tier=deep seconds=300
 """How commands choose their cluster, what they say about client settings, and how they help after a mistake."""
 
+import http.client
 import json
 import os
 import pathlib
 import shlex
+import signal
+import socket
 import subprocess
 import tempfile
 import unittest
@@ -14,6 +17,7 @@ import unittest.mock
 from harness.broker_process import Broker, muir_program
 from harness.commands import try_muir
 from harness.free_ports import free_ports
+from harness.polling import eventually
 from harness.security.certificates import Authority
 from harness.security.sasl_broker import PASSWORD, SaslBroker
 from operations.cli.session import INVALID_ARGUMENT, UNHEALTHY, UNREACHABLE, on_terminal
@@ -113,6 +117,8 @@ class Usage(unittest.TestCase):
     def test_commands_on_a_cluster(self) -> None:
         address = self.start().address
         self.check(f"topic create orders -p 010 -b {address}", "partitions 10")
+        self.check(f"config set --broker-defaults log.retention.byte=1 -b {address}", "did you mean log.retention.bytes?")
+        self.assertEqual(self.check(f"config set --broker-defaults log.retention.bytes=-1 -b {address}").stderr, "")
         self.assertFalse(json.loads(self.check(f"{EXPLAIN} -b {address} -o json", code=1).stdout)["is_allowed"])
         cluster_id = json.loads(self.check(f"cluster describe -b {address} -o json").stdout)["cluster_id"]
         for command in ("config delete --topic orders retention.ms", "quota delete --user a producer_byte_rate", "user delete a",
@@ -127,6 +133,56 @@ class Usage(unittest.TestCase):
             line = process.stderr.readline()
             process.kill()
         self.assertIn(b"COORDINATOR_NOT_AVAILABLE; retrying", line)
+
+    def test_a_setting_that_needs_more_brokers_is_named_once(self) -> None:
+        broker = self.enterContext(Broker(self.folder / "broker", "muir", {"offsets.topic.replication.factor": "2"}))
+        for _ in range(3):
+            with subprocess.Popen([muir_program(), "group", "describe", "a", "-b", broker.address], stderr=subprocess.PIPE) as process:
+                assert process.stderr is not None
+                process.stderr.readline()
+                process.kill()
+        eventually("the warning", lambda: "lower offsets.topic.replication.factor" in broker.log.read_text(), 60)
+        self.assertEqual(broker.log.read_text().count("Auto topic creation failed"), 1)
+
+    def test_a_signal_ends_a_consumer_whose_broker_hangs(self) -> None:
+        broker = self.enterContext(Broker(self.folder / "broker", "muir", {"group.initial.rebalance.delay.ms": "0"}))
+        try_muir("produce", "-t", "orders", "-b", broker.address, given="an order\n")
+        with subprocess.Popen([muir_program(), "consume", "-t", "orders", "-g", "billing", "-b", broker.address],
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
+            assert process.stdout is not None
+            self.assertEqual(process.stdout.readline(), "an order\n")
+            os.kill(broker.process.pid, signal.SIGSTOP)
+            process.terminate()
+            printed = process.communicate()[1]
+            os.kill(broker.process.pid, signal.SIGCONT)
+        self.assertEqual(process.returncode, 1)
+        self.assertIn("stopped while a broker or the output did not respond", printed)
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root may make a namespace of processes")
+    def test_a_signal_ends_a_command_that_is_the_first_process_of_a_container(self) -> None:
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        command = [muir_program(), "topic", "list", "-b", f"127.0.0.1:{silent.getsockname()[1]}"]
+        with subprocess.Popen(["unshare", "--pid", "--kill-child", *command]) as outer, silent.accept()[0]:
+            os.kill(int(subprocess.check_output(["pgrep", "-P", str(outer.pid)])), signal.SIGTERM)
+            self.assertEqual(outer.wait(), 128 + signal.SIGTERM)
+
+    def test_a_wrong_kind_of_port_is_named(self) -> None:
+        broker = self.enterContext(Broker(self.folder / "broker", "muir"))
+        controller = broker.file.read_text().partition("controller.quorum.bootstrap.servers=")[2].split()[0]
+        for command in ("topic list", "consume -t a -e"):
+            self.check(f"{command} -b {controller}", "it is a controller's listener", 1)
+        self.check(f"topic list -b {broker.address} -X security.protocol=SSL", code=UNREACHABLE)
+        with self.assertRaises(OSError):
+            caller = http.client.HTTPConnection(broker.address)
+            caller.request("GET", "/")
+            caller.getresponse()
+        for cause in ("the client uses TLS", "the client speaks HTTP"):
+            eventually(cause, lambda cause=cause: cause in broker.log.read_text())
+
+    def test_options_of_kafkas_tools_get_hints(self) -> None:
+        for command, hint in (("consume -t a --from-beginning", "starts at the beginning by default"),
+                              ("consume -t a --max-messages=3", "`-c COUNT`"), ("produce -t a --broker-list a:1", "`-b HOST:PORT`")):
+            self.check(command, hint, None)
 
     def test_mistakes_get_suggestions(self) -> None:
         for command, meant in (("topics", "muir topic"), ("topic lsit", "muir topic list"), ("group rm a", "muir group delete"),

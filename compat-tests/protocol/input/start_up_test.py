@@ -230,6 +230,16 @@ class StartUp(unittest.TestCase):
         self.stops_cleanly(process)
 
     @unittest.skipUnless(OURS and os.geteuid() == 0, "only root may start a process as a user without others")
+    def test_files_of_another_user_are_no_reason_to_delete_anything(self) -> None:
+        os.chmod(self.folder.name, 0o755)
+        self.broker.format()
+        done = subprocess.run(self.broker_command(), cwd=self.folder.name, capture_output=True, text=True, timeout=SECONDS_MAX,
+                              user=USER_WITHOUT_PROCESSES, extra_groups=[])
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("chown", done.stdout + done.stderr)
+        self.assertNotRegex(done.stdout + done.stderr, r"(?i)\b(remove|delete|format)\b")
+
+    @unittest.skipUnless(OURS and os.geteuid() == 0, "only root may start a process as a user without others")
     def test_a_limit_on_threads_is_named_and_a_few_are_enough(self) -> None:
         os.chmod(self.folder.name, 0o755)
 

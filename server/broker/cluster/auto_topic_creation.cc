@@ -11,6 +11,9 @@
 namespace muir::server {
 namespace {
 
+constexpr std::chrono::minutes kFailureLogInterval{1};
+constexpr std::size_t kLoggedFailuresMax = 100;  // In one interval.
+
 // Returns `value` if the configuration file sets it.  Otherwise the controller chooses the default.
 template <class Int>
 Int explicit_or(const BrokerConfig& config, std::string_view key, Int value, Int otherwise) {
@@ -61,7 +64,23 @@ void describe_share_state_topic(const BrokerConfig& config, ConfigValues& values
                    values.emplace_front(std::to_string(config.share_coordinator_state_topic_segment_bytes)));
 }
 
+// Names the setting that asks for more replicas than there are brokers.
+std::string_view replication_key_of(std::string_view topic) {
+  if (topic == kOffsetsTopic.name) return "offsets.topic.replication.factor";
+  if (topic == kTransactionStateTopic.name) return "transaction.state.log.replication.factor";
+  return topic == "__share_group_state" ? "share.coordinator.state.topic.replication.factor"
+                                        : "default.replication.factor";
+}
+
 }  // namespace
+
+bool AutoTopicCreation::is_new_failure(std::string_view topic) {
+  if (const Instant now = clock_.now(); now - logged_since_ >= kFailureLogInterval) {
+    logged_failures_.clear();
+    logged_since_ = now;
+  }
+  return logged_failures_.size() < kLoggedFailuresMax && logged_failures_.emplace(topic).second;
+}
 
 Task<void> AutoTopicCreation::begin(std::vector<StoredTopic> topics, std::optional<RequestMutations> mutations,
                                     Report report) {
@@ -103,7 +122,7 @@ Task<void> AutoTopicCreation::create(std::vector<StoredTopic> topics, std::optio
   const auto reply = co_await controller_.send({request, response}, surroundings);
   for (const StoredTopic& name : topics) being_created_.erase(name.name);
   if (!reply) {
-    log_warn("Auto topic creation failed", field("error", reply.error().message()));
+    if (is_new_failure("")) log_warn("Auto topic creation failed", field("error", reply.error().message()));
     for (const StoredTopic& name : topics)
       if (report) report(name.name, std::nullopt);
     co_return;
@@ -114,9 +133,12 @@ Task<void> AutoTopicCreation::create(std::vector<StoredTopic> topics, std::optio
       log_info("Created topic on demand", field("topic", topic.name));
     } else if (topic.error_code == wire::ErrorCode::THROTTLING_QUOTA_EXCEEDED) {
       log_debug("Auto topic creation is over the client's quota", field("topic", topic.name));
-    } else if (topic.error_code != wire::ErrorCode::TOPIC_ALREADY_EXISTS) {
+    } else if (topic.error_code != wire::ErrorCode::TOPIC_ALREADY_EXISTS && is_new_failure(topic.name)) {
+      LogField remedy;
+      if (topic.error_code == wire::ErrorCode::INVALID_REPLICATION_FACTOR)
+        remedy = {"remedy", fmt::format("start more brokers, or lower {}", replication_key_of(topic.name))};
       log_warn("Auto topic creation failed", field("topic", topic.name), field("error", name(topic.error_code)),
-               field("why", topic.error_message.value_or("")));
+               field("why", topic.error_message.value_or("")), remedy);
     }
   }
 }

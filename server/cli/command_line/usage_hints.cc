@@ -16,6 +16,32 @@ constexpr std::pair<std::string_view, std::string_view> kSynonyms[] = {
     {"add", "create"},    {"create", "add"},    {"create", "set"},        {"alter", "set"},     {"get", "describe"},
     {"show", "describe"}, {"info", "describe"}, {"seek", "reset-offsets"}};
 
+struct KafkaOption {
+  std::string_view command;  // Ours.  Empty for all.
+  std::string_view name;
+  std::string_view advice;
+};
+
+// The options of Kafka's tools that have other names here.
+constexpr KafkaOption kKafkaOptions[] = {
+    {"consume", "--from-beginning", "Reading starts at the beginning by default; `-o end` starts at the end."},
+    {"consume", "--max-messages", "Use `-c COUNT`."},
+    {"consume", "--include", "Use `-t '^REGEX'`."},
+    {"consume", "--whitelist", "Use `-t '^REGEX'`."},
+    {"consume", "--isolation-level", "Use `-X isolation.level=LEVEL`."},
+    {"consume", "--formatter", "Use `-f FORMAT`, `-J` or `--decode`."},
+    {"consume", "--formatter-property", "Use `-K DELIMITER` to print keys, or `-f FORMAT`."},
+    {"produce", "--reader-property", "Use `-K DELIMITER` to read keys."},
+    {"produce", "--request-required-acks", "Use `-X acks=COUNT`."},
+    {"produce", "--compression-codec", "Use `-z CODEC`."},
+    {"", "--broker-list", "Use `-b HOST:PORT`."},
+    {"", "--consumer.config", "Use `--command-config FILE`."},
+    {"", "--producer.config", "Use `--command-config FILE`."},
+    {"", "--command-property", "Use `-X KEY=VALUE`."},
+    {"", "--consumer-property", "Use `-X KEY=VALUE`."},
+    {"", "--producer-property", "Use `-X KEY=VALUE`."},
+};
+
 struct NamedCommand {
   const CommandTree* command;
   std::size_t word_count = 0;
@@ -81,6 +107,10 @@ std::optional<std::string> usage_hint(const CommandTree& program, const std::vec
     if (word == "--") break;
     const std::string_view name = word.substr(0, word.find('='));
     if (!name.starts_with("--") || std::ranges::count(options, name) > 0) continue;
+    const bool is_client = std::ranges::count(options, std::string_view("--command-config")) > 0;
+    for (const KafkaOption& option : kKafkaOptions)
+      if (is_client && option.name == name && (option.command.empty() || option.command == command.name))
+        return fmt::format("`{}` is an option of Kafka's tools.  {}", name, option.advice);
     if (const auto meant = meant_name(name, options))
       return fmt::format("There is no option `{}`.  Did you mean `{}`?", name, *meant);
   }

@@ -4,9 +4,12 @@
 
 #include <fmt/format.h>
 
+#include "server/cli/command_line/printable_text.h"
 #include "server/client/admin/configs.h"
 #include "server/client/admin/quotas.h"
 #include "server/config/files/config_text.h"
+#include "server/config/keys/key_suggestion.h"
+#include "server/config/keys/key_table.h"
 #include "wire/base/java_integer.h"
 
 namespace muir::server {
@@ -44,11 +47,20 @@ JsonResult describe_settings(ClusterConnection& cluster, const ConfigOptions& op
                           options.shows_all ? operations::ConfigScope::all : operations::ConfigScope::own);
 }
 
+// A broker stores keys that it does not know, because they may be those of a plug-in.
+void warn_about_misspelled_key(const std::string& key) {
+  if (find_broker_key(key) != nullptr) return;
+  if (const std::string suggestion = suggest_broker_key(key); !suggestion.empty())
+    fmt::print(stderr, "muir: brokers do not know the key {}{}\n", escape_controls(key), suggestion);
+}
+
 JsonResult set(ClusterConnection& cluster, const ConfigOptions& options) {
   const auto resource = options.resource();
   if (!resource) return resource.error();
   const auto values = parse_assignments(options.words);
   if (!values) return values.error();
+  if (resource->type == operations::ConfigResource::Type::broker)
+    for (const auto& [key, value] : *values) warn_about_misspelled_key(key);
   return alter_configs(cluster, *resource, operations::ConfigChanges(values->begin(), values->end()));
 }
 

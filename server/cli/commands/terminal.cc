@@ -69,6 +69,7 @@ class EchoOnSignal {
       settings.c_lflag = (settings.c_lflag & ~static_cast<tcflag_t>(ECHONL)) | ECHO;
       ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &settings);  // The shell must not read a part of the password.
     }
+    if (::getpid() == 1) ::_exit(128 + signal);  // The kernel would ignore the signal.
     ::raise(signal);
   }
 

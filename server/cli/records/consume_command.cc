@@ -3,6 +3,7 @@
 #include <csignal>
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include "server/cli/command_line/printable_text.h"
 #include "server/cli/records/buffered_output.h"
@@ -13,13 +14,32 @@
 namespace muir::server {
 namespace {
 
+constexpr unsigned kStopSecondsMax = 5;  // Docker allows 10.
+
 volatile std::sig_atomic_t is_interrupted = 0;
 
-// The first signal ends the command after the current request, with offsets committed; a second one ends it at once.
+void end_without_waiting(int) {
+  constexpr std::string_view kNotice =
+      "muir consume: stopped while a broker or the output did not respond; a group may read the last records again\n";
+  [[maybe_unused]] const auto written = ::write(STDERR_FILENO, kNotice.data(), kNotice.size());
+  ::_exit(1);
+}
+
+// Only a second Ctrl-C means haste.  `timeout` sends its signal twice, to the command and to its process group.
+void begin_to_stop(int signal) {
+  if (is_interrupted != 0 && signal == SIGINT) ::_exit(128 + signal);
+  if (is_interrupted == 0) ::alarm(kStopSecondsMax);
+  is_interrupted = 1;
+}
+
+// The first signal ends the command after the current request, with offsets committed, or after kStopSecondsMax
+// without them.
 void stop_on_signals() {
   struct sigaction action{};
-  action.sa_handler = [](int) { is_interrupted = 1; };
-  action.sa_flags = SA_RESTART | SA_RESETHAND;
+  action.sa_flags = SA_RESTART;
+  action.sa_handler = end_without_waiting;
+  ::sigaction(SIGALRM, &action, nullptr);
+  action.sa_handler = begin_to_stop;
   for (const int signal : {SIGINT, SIGTERM, SIGHUP}) ::sigaction(signal, &action, nullptr);
 }
 

@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/format.h>
+
 #include "server/client/connection/detour.h"
 #include "server/config/files/config_text.h"
 
@@ -14,9 +16,9 @@ namespace {
 ClientError describe(const NodeError& error, const Dialer& dialer) {
   const bool may_need_tls = error.code == NodeErrc::connection_lost || error.code == NodeErrc::timed_out;
   if (dialer.has_tls() || !may_need_tls) return client_error(error.message);
-  return client_error(
-      error.message +
-      " (if this listener uses TLS, set security.protocol=SSL or SASL_SSL in a file for --command-config)");
+  return client_error(error.message +
+                      " (if this listener uses TLS, set security.protocol=SSL or SASL_SSL in a file for "
+                      "--command-config; the port of the console or another HTTP port is no Kafka listener)");
 }
 
 std::chrono::milliseconds time_left(const Detour& detour) {
@@ -70,6 +72,12 @@ ClientResult<BrokerClient> BrokerClient::connect_to_any(const std::string& boots
   }
   if (failures.empty()) return client_error("no broker to connect to: give at least one HOST:PORT");
   return client_error(join(failures, "; "));
+}
+
+std::string BrokerClient::describe_unserved(MessagePair messages) const {
+  const bool is_controller = versions().of(wire::ApiKey::METADATA) < 0 && versions().of(wire::ApiKey::VOTE) >= 0;
+  return fmt::format("{} does not serve {}{}", address_, messages.request_name(),
+                     is_controller ? ": it is a controller's listener, and this command needs a broker's" : "");
 }
 
 ClientResult<ResponseFrame> BrokerClient::exchange(MessagePair messages, std::chrono::milliseconds timeout,

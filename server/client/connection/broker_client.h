@@ -32,6 +32,7 @@ class BrokerClient {
 
   const ApiVersionTable& versions() const { return connection_->versions(); }
   const std::string& address() const { return address_; }
+  std::string describe_unserved(MessagePair messages) const;  // For a request that versions() lacks.
   const Dialer& dialer() const { return dialer_; }
   bool is_open() const { return connection_->is_open(); }
 

@@ -102,8 +102,7 @@ OperationResult<std::shared_ptr<const void>> ClusterConnection::exchange(std::st
   const auto client = state_->client(address);
   if (!client) return unreachable(client.error().message);
   if ((*client)->versions().of(messages.api_key()) < messages.versions().min) {
-    return refused(ErrorCode::UNSUPPORTED_VERSION, "",
-                   fmt::format("{} does not serve {}.", (*client)->address(), messages.request_name()));
+    return refused(ErrorCode::UNSUPPORTED_VERSION, "", (*client)->describe_unserved(messages) + ".");
   }
   const std::optional<std::string>& tenant = state_->settings.tenant;
   auto frame = tenant ? exchange_about_tenant(**client, *tenant, messages, timeout())

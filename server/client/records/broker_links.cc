@@ -35,8 +35,7 @@ ClientResult<ResponseFrame> BrokerLinks::exchange(const std::string& address, Me
   if (!broker) return failed(broker.error());
   last_address_ = (*broker)->address();
   if ((*broker)->versions().of(messages.api_key()) < 0) {
-    return client_error(fmt::format("{} does not serve {}", last_address_, messages.request_name()),
-                        wire::ErrorCode::UNSUPPORTED_VERSION);
+    return client_error((*broker)->describe_unserved(messages), wire::ErrorCode::UNSUPPORTED_VERSION);
   }
   const auto timeout = std::max(timeout_min, brokers_.size() > 1 ? link.timeout + link.throttle : kTimeoutMax);
   auto frame = (*broker)->exchange(messages, timeout, messages.versions().max);

@@ -62,8 +62,10 @@ ClientResult<BrokerClient*> GroupMember::find_coordinator(std::string& why_not) 
   cluster_.disconnect(operations::kAnyBroker);
   if (!response) return later(response.error().message);
   const ErrorCode error = response->error_code;
-  if (error == ErrorCode::COORDINATOR_NOT_AVAILABLE || error == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS)
-    return later(name(error));
+  if (error == ErrorCode::COORDINATOR_LOAD_IN_PROGRESS) return later(name(error));
+  if (error == ErrorCode::COORDINATOR_NOT_AVAILABLE)
+    return later(fmt::format("{} (if this lasts, offsets.topic.replication.factor may exceed the number of brokers)",
+                             name(error)));
   if (error != ErrorCode::NONE)
     return client_error(fmt::format("group {} has no coordinator: {}", group_, name(error)));
   const auto connected = cluster_.broker(response->address);

@@ -92,10 +92,11 @@ ConfigResult<> SharedServer::lock_directories() {
 ConfigResult<> SharedServer::open_quorum() {
   auto bootstrap = read_bootstrap_checkpoint(disk, config->metadata_log_dir).run_inline();
   if (!bootstrap) {
-    return invalid_config(
-        fmt::format("Cannot read bootstrap.checkpoint: {}. Remove it from metadata.log.dir if this cluster has run "
-                    "before, and else format again",
-                    bootstrap.error().message()));
+    // An error of the system, such as a missing permission, says nothing about the file's content.
+    const bool is_damaged = bootstrap.error().category() != boost::system::system_category();
+    return invalid_config(fmt::format(
+        "Cannot read bootstrap.checkpoint: {}{}", bootstrap.error().message(),
+        is_damaged ? ". Remove it from metadata.log.dir if this cluster has run before, and else format again" : ""));
   }
   bootstrap_records = std::move(*bootstrap);
   auto can_begin = check_bootstrap(disk, config->metadata_log_dir, bootstrap_records, config->is_controller);

@@ -236,6 +236,15 @@ Task<Result<void>> format_directory(storage::Disk& disk, std::string directory, 
 
 CommandOutcome refusal(std::string sentence, std::string out = {}) { return {1, std::move(out), sentence + "\n"}; }
 
+// A node reads its first users from the metadata directory only, and only when the cluster begins.
+std::string warning_about_users(const Plan& plan, const Directories& found, const BrokerConfig& config) {
+  if (plan.users.empty() || !found.formatted.contains(config.metadata_log_dir)) return {};
+  return fmt::format(
+      "--add-scram has no effect, because {} is already formatted. If the SCRAM user {} does not exist yet, create it "
+      "with `muir user set` while the cluster runs with its earlier listeners.\n",
+      config.metadata_log_dir, plan.users.front().name);
+}
+
 }  // namespace
 
 CommandOutcome format_storage(storage::Disk& disk, const BrokerConfig& config, const FormatOptions& options,
@@ -245,13 +254,17 @@ CommandOutcome format_storage(storage::Disk& disk, const BrokerConfig& config, c
   const Directories found = look_at(disk, config);
   if (const auto verified = verify(found, options.cluster_id, config.node_id); !verified)
     return refusal(verified.error());
-  if (!options.ignore_formatted && !found.formatted.empty())
-    return refusal(
-        fmt::format("Log directory {} is already formatted. Use --ignore-formatted to ignore this directory and format "
-                    "the others.",
-                    found.formatted.begin()->first));
-
   CommandOutcome outcome;
+  outcome.err = warning_about_users(*plan, found, config);
+  if (!options.ignore_formatted && !found.formatted.empty()) {
+    outcome.exit_code = 1;
+    outcome.err = fmt::format(
+        "Log directory {} is already formatted. Use --ignore-formatted to ignore this directory and format the "
+        "others.\n{}",
+        found.formatted.begin()->first, outcome.err);
+    return outcome;
+  }
+
   for (const std::string& directory : found.unreadable)
     outcome.out += fmt::format("I/O error trying to read log directory {}. Ignoring...\n", directory);
   if (!found.unreadable.empty() && found.empty.empty() && found.formatted.empty())

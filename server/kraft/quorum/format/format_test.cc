@@ -80,6 +80,18 @@ TEST_F(Format, WritesAStandaloneController) {
   EXPECT_FALSE(disk_.exists("/data/d2/__cluster_metadata-0"));
 }
 
+TEST_F(Format, SaysThatItAddsNoUserToAFormattedNode) {
+  auto options = standalone();
+  options.add_scram = {"SCRAM-SHA-512=[name=admin,password=a-secret]"};
+  ASSERT_EQ(format(two_directories(), options).err, "");
+  for (const bool ignores_formatted : {false, true}) {
+    options.ignore_formatted = ignores_formatted;
+    const CommandOutcome outcome = format(two_directories(), options);
+    EXPECT_EQ(outcome.exit_code, ignores_formatted ? 0 : 1);
+    EXPECT_NE(outcome.err.find("--add-scram has no effect"), std::string::npos);
+  }
+}
+
 TEST_F(Format, LeavesWhatIsFormattedAlone) {
   ASSERT_EQ(format(two_directories(), standalone()).exit_code, 0);
   const auto before = disk_.content("/data/d1/meta.properties");
