@@ -81,8 +81,9 @@ class Inherited(RegistryCase):
     def test_each_setting_has_its_effect(self) -> None:
         registry = self.start()
         rules = [{"name": name, "expr": text} for name, text in ("a1", "b1", "a2")]
-        registry.must("PUT", "/config/", {"defaultMetadata": properties(a="default", b="default"), "validateFields": True, "validateRules": True,
-                                          "overrideMetadata": properties(c="override"), "defaultRuleSet": {"domainRules": rules[:2]}})
+        registry.must("PUT", "/config/", {"defaultMetadata": properties(a="default", b="default"), "validateFields": True,
+                                          "overrideMetadata": properties(c="override"), "defaultRuleSet": {"domainRules": rules[:2]},
+                                          "validateRules": True})
         more = {"metadata": properties(b="own", c="own", confluent_reserved="b, z"), "ruleSet": {"domainRules": rules[2:]}}
         self.assertEqual([registry.add("s", ONE, "AVRO", **more), registry.add("s", ONE, "AVRO", **more), registry.add("s", ONE)], [1] * 3)
         found = registry.must("POST", "/subjects/s", request_for(ONE, "AVRO", **more))

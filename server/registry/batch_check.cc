@@ -78,7 +78,7 @@ class PartCheck {
     if (!is_remembered(framed) || name != last_name_) {
       const std::string subject =
           rules_.strategy == Strategy::record ? std::string(name) : std::string(topic_).append("-").append(name);
-      if (versions_of(framed, &view_.state.target_of(subject)).empty()) {
+      if (const std::string target = view_.state.target_of(subject); versions_of(framed, &target).empty()) {
         verdict_.has_unknown_id = true;
         return fmt::format("the schema {} is not registered under the subject {}", framed.id_text(), subject);
       }

@@ -74,7 +74,7 @@ std::size_t RegistryState::setting_bytes(std::string_view type, std::string_view
   return found == nullptr ? 0 : (*found)->size();
 }
 
-const std::string& RegistryState::target_of(const std::string& subject) const {
+std::string RegistryState::target_of(const std::string& subject) const {
   const std::string* const target = aliases_.find(subject);
   return target == nullptr ? subject : *target;
 }

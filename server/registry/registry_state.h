@@ -47,7 +47,7 @@ class RegistryState {
   std::size_t setting_bytes(std::string_view type, std::string_view subject) const;
 
   // Returns the subject for which this one is an alias, or itself.
-  const std::string& target_of(const std::string& subject) const;
+  std::string target_of(const std::string& subject) const;
 
   std::int32_t highest_id(std::string_view context) const;
   const BucketMap<std::string, std::int32_t>& contexts() const { return highest_ids_; }

@@ -12,22 +12,20 @@ namespace {
 
 constexpr std::string_view kFuzzedTypes[] = {"AVRO", "PROTOBUF", "JSON"};
 constexpr std::string_view kFuzzedSchemas[] = {
-  R"({"type":"record","name":"a.R","fields":[{"name":"f","type":["null","boolean","float","double","string","R",
+    R"({"type":"record","name":"a.R","fields":[{"name":"f","type":["null","boolean","float","double","string","R",
     {"type":"array","items":"R"},{"type":"map","values":"R"},{"type":"enum","name":"E","symbols":["A"]},
     {"type":"fixed","name":"F","size":2},{"type":"bytes","logicalType":"decimal","scale":2},
     {"type":"int","logicalType":"date"},{"type":"long","logicalType":"timestamp-millis"}]}]})",
-  R"(syntax = "proto3"; package p; message M { M a = 1; repeated sint64 b = 2 [packed = true]; repeated float c = 3;
+    R"(syntax = "proto3"; package p; message M { M a = 1; repeated sint64 b = 2 [packed = true]; repeated float c = 3;
     map<string, M> d = 4; oneof o { E e = 5; bytes f = 6; } google.protobuf.Timestamp g = 7; /* c */
     google.protobuf.Value h = 8; enum E { A = 0; } message N { repeated double i = 1; }
     google.protobuf.Any j = 9 [(confluent.field_meta) = { tags: ["\x41"] }]; reserved 10 to 12; }
     import "google/protobuf/timestamp.proto"; import "google/protobuf/struct.proto"; import "google/protobuf/any.proto";
     service S { rpc G (stream M) returns (M); })",
-  R"({"$schema":"/draft/2020","$id":"a/b","properties":{"a":{"$ref":"#"},"b":{"$ref":"../a/b#/$defs/%61"}},
+    R"({"$schema":"/draft/2020","$id":"a/b","properties":{"a":{"$ref":"#"},"b":{"$ref":"../a/b#/$defs/%61"}},
     "$defs":{"a":{"oneOf":[{"enum":[1.5,"x"]},{"type":"array","prefixItems":[{"multipleOf":2}],"uniqueItems":true}]}},
-    "patternProperties":{"^c(?<n>[^\\s\\u00e9]{1,2})" : {"not" : {"maxLength" : 2}}
-},
-                           "if" : {"required" : ["a"]}, "unevaluatedProperties" : false
-})"};
+    "patternProperties":{"^c(?<n>[^\\s\\u00e9]{1,2})?":{"not":{"maxLength":2}}},
+    "if":{"required":["a"]},"unevaluatedProperties":false})"};
 
 void check_fuzzed_json(const std::string& text) {
   boost::json::parse_options options;

@@ -59,6 +59,8 @@ class SchemaImport {
 
   static constexpr std::string_view kPlaceholder = "muir.import.placeholder";
 
+  [[noreturn]] static void fail(operations::OperationError error) { throw std::move(error); }
+
   static const json::array& list_in(const json::value& response) {
     if (!response.is_array()) throw operations::unreachable("The registry has not sent a list. Check its URL.");
     return response.get_array();
@@ -146,7 +148,7 @@ class SchemaImport {
       configs_.erase(key.first);  // Its name is not valid here.
       return leave_out(key, own.error());
     }
-    if (!own && own.error().code != wire::ErrorCode::RESOURCE_NOT_FOUND) throw own.error();
+    if (!own && own.error().code != wire::ErrorCode::RESOURCE_NOT_FOUND) fail(own.error());
     const bool is_alias_here = aliases_in_cluster_.contains(key.first);
     const json::value same_version = own && !is_alias_here ? *own : nullptr;
     const json::value same_id =
@@ -231,7 +233,7 @@ class SchemaImport {
     const auto added =
         to_.call({"POST", {"subjects", key.first, "versions"}, {}, json::serialize(versions_[key].content)});
     if (added) return;
-    if (added.error().code != wire::ErrorCode::INVALID_REQUEST) throw added.error();
+    if (added.error().code != wire::ErrorCode::INVALID_REQUEST) fail(added.error());
     leave_out(key, added.error());
   }
 
@@ -245,7 +247,7 @@ class SchemaImport {
       if (!versions_[*key].is_deleted) continue;
       const auto deleted = to_.call(version_call(*key, "DELETE"));
       if (deleted) continue;
-      if (deleted.error().code != wire::ErrorCode::INVALID_REQUEST) throw deleted.error();
+      if (deleted.error().code != wire::ErrorCode::INVALID_REQUEST) fail(deleted.error());
       warnings_.emplace_back(fmt::format("Version {} of {} is not deleted, unlike at the source: {}", key->second,
                                          key->first, deleted.error().message));
     }
@@ -265,7 +267,7 @@ class SchemaImport {
       if (!level.empty()) config.get_object()["compatibility"] = level;
       const auto written = to_.call(setting_call("PUT", "config", scope, config));
       if (written) continue;
-      if (written.error().code != wire::ErrorCode::INVALID_REQUEST) throw written.error();
+      if (written.error().code != wire::ErrorCode::INVALID_REQUEST) fail(written.error());
       warnings_.emplace_back(fmt::format("Left out the settings of {}: {}", name, written.error().message));
     }
   }

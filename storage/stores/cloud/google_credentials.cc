@@ -104,8 +104,10 @@ StoreResult<CredentialSource> user_source(CloudFields fields) {
   const auto url = token_url_in(fields, "token_uri");
   if (!url) return url.error();
   CloudFields grant{{"grant_type", "refresh_token"}};
-  for (const char* const key : {"client_id", "client_secret", "refresh_token"})
-    if ((grant[key] = field_of(fields, key)).empty()) return store_rejection(fmt::format("{} is missing", key));
+  for (const char* const key : {"client_id", "client_secret", "refresh_token"}) {
+    grant[key] = field_of(fields, key);
+    if (grant[key].empty()) return store_rejection(fmt::format("{} is missing", key));
+  }
   return [url, form = query_of(grant)](CloudTransport& transport) {
     return ask_for_token(transport, form_request(*url, form));
   };
