@@ -84,7 +84,13 @@ Task<void> apply_due_retention(DuePartitions& due) {
   TurnBudget budget;
   for (const auto& partition : due.take(wall_ms_here())) {
     if (budget.is_spent(1)) co_await budget.next();
-    if (!partition->log().config().cleanup_compact) co_await retain_due_partition(due, partition);
+    if (!partition->log().config().cleanup_compact) {
+      co_await retain_due_partition(due, partition);
+      continue;
+    }
+    // The cleaner's rounds do this too, but they may be rare, and skip a log that is being cleaned.
+    const auto next_note = co_await partition->follower().note_all_deletions();
+    if (next_note) due.remind(partition->id().key, *next_note);
   }
 }
 

@@ -18,7 +18,7 @@ Task<void> expire_due_producers(DuePartitions& due);
 // has failed.
 std::optional<std::int64_t> next_retention(const storage::Log& log);
 
-// Deletes old segments of the logs that are not compacted.
+// Deletes old segments of the logs that are not compacted.  Compacted ones note that they have all deletions.
 Task<void> apply_due_retention(DuePartitions& due);
 
 // Does the same for the compacted logs.  Those in `being_cleaned` are left for the next round.
