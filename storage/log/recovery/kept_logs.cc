@@ -1,6 +1,7 @@
 #include "storage/log/recovery/kept_logs.h"
 
 #include <sstream>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -171,9 +172,12 @@ std::string SegmentKeeper::path_of(const Uuid& id) const {
 Task<void> SegmentKeeper::note_start() {
   std::optional<KeptMark> known;
   if (!path_.empty()) known = co_await read_kept_mark(log_.disk, path_);
-  if (known && forget_undone_skip(*known, log_.log_start_offset))
-    static_cast<void>(co_await write_kept_mark(log_.disk, path_, *known));
-  if (known) co_return;
+  if (known) {
+    const bool has_returned = is_live() && std::exchange(known->is_closed, false);  // To this disk, without a skip.
+    if (forget_undone_skip(*known, log_.log_start_offset) || has_returned)
+      static_cast<void>(co_await write_kept_mark(log_.disk, path_, *known));
+    co_return;
+  }
   if (!log_.config.former_kept_ids.empty()) static_cast<void>(co_await complete_newest(true, true));
   co_await begin_at(log_.log_start_offset, !is_live());
 }

@@ -97,9 +97,20 @@ TEST_F(KeptLogs, AClosedOneTakesNothingMore) {
   fill({0, 0, 0, 0});
   delete_records(1);
   complete(true);
+  config.former_kept_ids = {first_id};
+  config.kept_id = second_id;
   delete_records(3);
   complete();
   EXPECT_EQ(kept(first_id), "0-1:0");
+}
+
+TEST_F(KeptLogs, AReplicaThatReturnsWithoutASkipKeepsLaterRemovals) {
+  fill({0, 0, 0, 0});
+  delete_records(1);
+  complete(true);
+  delete_records(3);
+  complete();
+  EXPECT_EQ(kept(first_id), "0-3:012");
 }
 
 TEST_F(KeptLogs, RemembersTheLossOfASegmentWhileItGrows) {
