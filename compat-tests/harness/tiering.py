@@ -32,7 +32,8 @@ SEGMENT_BYTES = 4 * len(record_batch([bytes(VALUE_BYTES)] * BATCH_RECORDS, 0))
 SMALL_SEGMENTS = {"internal.segment.bytes": str(SEGMENT_BYTES + 1000)}
 # Only the active segment stays on the disk.
 TIERED_TOPIC = {"remote.storage.enable": "true", "retention.ms": "-1", "local.retention.bytes": "1", "file.delete.delay.ms": "0"}
-RETRIABLE = TRANSIENT_ERRORS | {"REPLICA_NOT_AVAILABLE", "LEADER_NOT_AVAILABLE", "OFFSET_NOT_AVAILABLE", "UNKNOWN_TOPIC_OR_PARTITION"}
+RETRIABLE = TRANSIENT_ERRORS | {"REPLICA_NOT_AVAILABLE", "LEADER_NOT_AVAILABLE", "OFFSET_NOT_AVAILABLE", "UNKNOWN_TOPIC_OR_PARTITION",
+                                "NOT_ENOUGH_REPLICAS"}  # From a leader that does not know the transaction's coordinator yet.
 
 
 def quick_settings(replicas: int = 1, interval_ms: int = INTERVAL_MS) -> dict[str, str]:

@@ -71,7 +71,12 @@ void note_deleted_records(const DecideContext& context, const TopicImage& topic,
 
 void continue_note(const DecideContext& context, DeletionNote note, RecordBatch& records) {
   const TopicImage* const source = context.image().topics.find(note.source_id);
-  if (source == nullptr || !RetentionSettings(context).is_below(note.former_retention(), *source)) return;
+  if (source == nullptr) return;
+  // A former leader may have a higher log start from a DeleteRecords that has timed out, and bring it back.
+  const auto lacks_replica = [](const auto& one) { return one.second->isr.size() < one.second->replicas.size(); };
+  if (!RetentionSettings(context).is_below(note.former_retention(), *source) &&
+      std::ranges::none_of(source->partitions, lacks_replica))
+    return;
   const DynamicConfigs& origin = context.image().configs.of(origin_resource(note.id));
   note.id = context.new_uuid();
   ++note.time_ms;

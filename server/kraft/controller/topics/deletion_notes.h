@@ -16,7 +16,8 @@ void note_deleted_topic(const DecideContext& context, const TopicImage& topic, R
 // Gives the topic a note that keeps what the retention `former` would keep, or raises the retention of its last one.
 void note_deleted_records(const DecideContext& context, const TopicImage& topic, Retention former,
                           const std::string& user, RecordBatch& records);
-// Adds a successor for the note of records that return, if their topic still has the lower retention.
+// Adds a successor for the note of records that return, if their topic still has the lower retention or lacks a
+// replica.
 void continue_note(const DecideContext& context, DeletionNote note, RecordBatch& records);
 // Does nothing while a partition that has returned has no leader, because its replicas may still need the note.
 void remove_note(const MetadataImage& image, const Uuid& id, RecordBatch& records);
