@@ -178,11 +178,13 @@ class Records(Keeping):
         self.write("orders", 2)
         logs.delete_records(side, "orders", 4)
         m.becomes(lambda: len(self.kept("orders-0.*")), 3)
+        name = self.kept("orders-0.*")[0].name.removesuffix("-stray")
         with logs.stopped(side.nodes[2]):
             self.assertEqual(self.undeleted("orders"), expected(range(4)))
             self.delete("orders-undeleted")
         self.topic("undelete", "orders-undeleted")
-        m.becomes(lambda: self.kept("orders-0.*"), [])
+        m.becomes(lambda: self.kept(name), [])
+        self.assertEqual([one for folder in self.kept("orders-0.*") for one in folder.glob("*.log")], [])  # Of the entry that follows.
         m.becomes(functools.partial(self.values, "orders-undeleted"), expected(range(4)))
 
     def test_records_return_although_each_replica_has_missed_a_removal(self) -> None:
