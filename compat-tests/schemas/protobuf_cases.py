@@ -11,6 +11,7 @@ from typing import Any
 
 import google.type
 from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message_factory, unknown_fields
+from google.protobuf.message import DecodeError
 from grpc_tools import protoc
 
 from harness.fake_registry import framed
@@ -138,6 +139,35 @@ class Protobuf(RegistryCase):
                     self.assertEqual((writer.FromString(read.SerializeToString()), skipped), (written, set()), f"\n{old}\n{new}")
         print(compatible, "compatible changes")
         self.assertGreater(compatible, 300)
+
+    def test_large_records_and_their_beginnings_have_the_verdicts_of_the_library(self) -> None:
+        text = ('syntax = "proto3"; message M { repeated sint64 numbers = 1; repeated string texts = 2; map<string, M> named = 3;'
+                "repeated M parts = 4; double real = 5; }")
+        number, kind, chance = self.registry.add("t-value", text, "PROTOBUF"), self.class_of(text, "M"), random.Random(FIRST_SEED)
+        self.side.create_topic("t", configs=PAYLOADS)
+
+        def fill(record: Any, depth: int) -> Any:
+            record.numbers.extend(chance.getrandbits(chance.randrange(1, 63)) for _ in range(chance.randrange(4)))
+            record.texts.extend("".join(chance.choices("aé😀", k=3)) for _ in range(chance.randrange(3)))
+            record.real = chance.choice((0, 0.5))
+            for _ in range(chance.randrange(3) if depth else 0):
+                fill(chance.choice((record.parts.add, lambda: record.named[str(chance.random())]))(), depth - 1)
+            return record
+
+        def is_valid(payload: bytes) -> bool:
+            try:
+                kind.FromString(payload)
+            except DecodeError:
+                return False
+            return True
+
+        for size in 1000, 100_000, 1_000_000:
+            whole = bytearray()
+            while len(whole) < size:
+                whole += fill(kind(), 5).SerializeToString()
+            for payload in (bytes(whole), b"\x22\0" * (size // 2), *(bytes(whole[:chance.randrange(size)]) for _ in range(10))):
+                self.assertEqual(not self.rejected("t", [framed(number, b"\0" + payload)]), is_valid(payload), (size, len(payload)))
+            self.assertTrue(is_valid(bytes(whole)))
 
     def test_json_is_written_and_read_as_by_the_library(self) -> None:
         item = {"note_text": "", "sizes": ["-1", "300"], "raw": "/wA=", "price": 0.3}
