@@ -32,7 +32,7 @@ TEST(AvroPayloads, ScalarsAreReadable) {
             R"("1969-12-31T23:59:59.999999Z")");
   EXPECT_EQ(decoded_by("AVRO", R"({"type":"fixed","name":"D","size":2,"logicalType":"decimal","scale":3})", "\xff\xfb"),
             R"("-0.005")");
-  EXPECT_EQ(decoded_by("AVRO", R"({"type":"bytes","logicalType":"decimal","scale":"2"})", "\2\5"), R"("0.05")");
+  EXPECT_EQ(decoded_by("AVRO", R"({"type":"bytes","logicalType":"decimal","scale":"2"})", "\5"), R"("0.05")");
   EXPECT_EQ(decoded_by("AVRO", R"("float")", "\0\0\xc0\x7f"sv), R"("NaN")");
   EXPECT_EQ(decoded_by("AVRO", R"("string")", "\6\"\n\xff"), "\"\\\"\\n\uFFFD\"");
   EXPECT_EQ(decoded_by("AVRO", R"("bytes")", "abc"), R"("YWJj")");
