@@ -14,7 +14,7 @@ from collections.abc import Callable
 from harness.cluster.cluster import Node, new_directory_id
 from harness.disk import log_dirs
 from harness.kafka_messages import EARLIEST
-from harness.polling import eventually
+from harness.polling import eventually, last_result
 from harness.raw_connection import RawConnection
 from operations.links import copied_logs as logs
 from operations.links import mirrored as m
@@ -41,7 +41,8 @@ class Records(Keeping):
         """Writes batches of two records, and returns the last timestamp.  With SEGMENTED each is a segment."""
         first_ms = int(time.time() * 1000) - age_days * DAY_MS - 2000 * count
         for number in range(count):
-            result = logs.try_produce(self.side, name, logs.batch_at(0, [b"v", b"v"], first_ms + 2000 * number))
+            produce = functools.partial(logs.try_produce, self.side, name, logs.batch_at(0, [b"v", b"v"], first_ms + 2000 * number))
+            result = last_result(produce, lambda one: one.error_code != "NOT_LEADER_OR_FOLLOWER")  # A new leader may not know it yet.
             self.assertEqual(result.error_code, "NONE")
         return first_ms + 2000 * (count - 1)
 
