@@ -32,8 +32,7 @@ SEGMENT_BYTES = 4 * len(record_batch([bytes(VALUE_BYTES)] * BATCH_RECORDS, 0))
 SMALL_SEGMENTS = {"internal.segment.bytes": str(SEGMENT_BYTES + 1000)}
 # Only the active segment stays on the disk.
 TIERED_TOPIC = {"remote.storage.enable": "true", "retention.ms": "-1", "local.retention.bytes": "1", "file.delete.delay.ms": "0"}
-RETRIABLE = TRANSIENT_ERRORS | {"REPLICA_NOT_AVAILABLE", "LEADER_NOT_AVAILABLE", "OFFSET_NOT_AVAILABLE", "UNKNOWN_TOPIC_OR_PARTITION",
-                                "NOT_ENOUGH_REPLICAS"}  # From a leader that does not know the transaction's coordinator yet.
+RETRIABLE = TRANSIENT_ERRORS | {"REPLICA_NOT_AVAILABLE", "LEADER_NOT_AVAILABLE", "OFFSET_NOT_AVAILABLE", "UNKNOWN_TOPIC_OR_PARTITION"}
 
 
 def quick_settings(replicas: int = 1, interval_ms: int = INTERVAL_MS) -> dict[str, str]:
@@ -172,7 +171,9 @@ class Topic:
     def call(self, partition: int, api: str, version: int, /, **request: Any) -> Fields:
         """Returns the first response of the leader that has no retriable error."""
         def is_final(response: Fields | None) -> bool:
-            return response is not None and not errors_in(response) & RETRIABLE
+            # A leader sends this error for a transaction whose coordinator it does not know yet.
+            unverified = {"NOT_ENOUGH_REPLICAS"} if request.get("transactional_id") else set()
+            return response is not None and not errors_in(response) & (RETRIABLE | unverified)
 
         def attempt() -> Fields | None:
             if partition not in self.leaders:
