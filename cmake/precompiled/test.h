@@ -1,4 +1,4 @@
-// What tests include in addition.
+// The headers that are precompiled for unit tests, besides those of their library.
 #pragma once
 #include <random>
 

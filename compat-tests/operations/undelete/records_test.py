@@ -185,7 +185,8 @@ class Records(Keeping):
             self.delete("orders-undeleted")
         self.topic("undelete", "orders-undeleted")
         m.becomes(lambda: self.kept(name), [])
-        self.assertEqual([one for folder in self.kept("orders-0.*") for one in folder.glob("*.log")], [])  # Of the entry that follows.
+        # The undelete has added a new entry, because a replica was out of sync.  That entry must have no segments.
+        self.assertEqual([one for folder in self.kept("orders-0.*") for one in folder.glob("*.log")], [])
         m.becomes(functools.partial(self.values, "orders-undeleted"), expected(range(4)))
 
     def test_records_return_although_each_replica_has_missed_a_removal(self) -> None:

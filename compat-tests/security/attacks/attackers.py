@@ -30,7 +30,8 @@ SASL_AUTHENTICATION_FAILED = 58
 SHORT_TEXT_MAX = 32767
 SENT_AT_ONCE_BYTES = 64 << 10
 LATE_SECONDS_MAX = 60
-# What an attack must have met, and how often.  On a slow machine it goes on until it has.  Error 10 is MESSAGE_TOO_LARGE.
+# The least number of times that each attack must see each outcome.  On a slow machine, an attack continues until it has
+# reached these counts.  "gzip: 10" means that a gzip batch got error 10, MESSAGE_TOO_LARGE.
 MINIMA = {"silent": {"opened": 50}, "slowloris": {"bytes sent": 50}, "announced-2gb": {"closed": 10}, "fat-frames": {"MiB sent": 2},
           "counts-before-login": {"closed": 50}, "wrong-logins": {"refused": 50}, "renegotiation": {"refused": 1},
           "handshake-flood": {"handshakes": 5}, "giants": {"metadata: answered": 1}, "slow-readers": {"asked": 5},
