@@ -250,15 +250,18 @@ class Removal(unittest.TestCase):
 
     def test_a_listener_revokes_certificates(self) -> None:
         site = self.site
-        for node, log in (("first", site.cluster.nodes[0].log), ("proxy", site.proxy.log)):
+        logs = {"first": site.cluster.nodes[0].log, "proxy": site.proxy.log}
+
+        def revoke(text: str) -> None:
+            """Waits for both readers of the file, because a late reload would spoil the sessions of the next round."""
+            before = {log: log.read_text().count("Reloaded TLS") for log in logs.values()}
+            replace_file(site.revoked_file, text)
+            eventually("the file is read", lambda: all(log.read_text().count("Reloaded TLS") > count for log, count in before.items()))
+
+        for node, log in logs.items():
             def count_troubles(node: str = node) -> int:
                 return int(re.findall(r'muir_troubles\{kind="revocation-list"\} (\d)',
                                       site.apis[node].exchange("GET", "/metrics")[1].decode())[0])
-
-            def revoke(text: str, log: pathlib.Path = log) -> None:
-                before = log.read_text().count("Reloaded TLS")
-                replace_file(site.revoked_file, text)
-                eventually("the file is read", lambda: log.read_text().count("Reloaded TLS") > before)
 
             self.check_revocations(lambda tls, session, node=node: site.connect(node, "STAFF", "any", tls, session=session), revoke)
             eventually("the expired list is a trouble", lambda: count_troubles() == 1)
