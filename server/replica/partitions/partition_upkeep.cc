@@ -80,9 +80,8 @@ Task<Result<Offset>> PartitionUpkeep::delete_records(Offset offset, Instant dead
   const bool keeps_records = !config.kept_id.is_zero();
   const auto raised = co_await raise_log_start(wanted);
   if (!raised) co_return raised.error();
-  // If a follower lacks these records, a crash must not make this replica forget that it has to keep them.
-  const auto& registration = core_.state.registration();
-  if (is_news && keeps_records && registration.isr.size() < registration.replicas.size() && core_.host.truncated) {
+  // Replicas that begin later lack these records, so a crash must not make this one forget that it has to keep them.
+  if (is_news && keeps_records && core_.host.truncated) {
     self->log_moved();
     co_await core_.host.truncated();
   }
