@@ -29,9 +29,9 @@ void read_logical_type(AvroType& type) {
     if (name.starts_with("local-timestamp-")) type.logical = local_timestamp;
   } else if (type.kind == Kind::bytes || type.kind == Kind::fixed) {
     const auto* const scale = json_members::find(*type.source, "scale");
-    type.scale =
-        scale == nullptr ? 0 : static_cast<std::int64_t>(json_integer(*scale, 0, INT64_MAX).value_or(UINT64_MAX));
-    if (name == "decimal" && type.scale >= 0) type.logical = decimal;
+    const auto digits = scale == nullptr ? 0 : json_integer(*scale, 0, INT64_MAX);
+    type.scale = static_cast<std::int64_t>(digits.value_or(0));
+    if (name == "decimal" && digits) type.logical = decimal;
     if (name == "big-decimal" && type.kind == Kind::bytes) type.logical = big_decimal;
     if (name == "uuid" && type.size == 16) type.logical = uuid;
     if (name == "duration" && type.size == 12) type.logical = duration;

@@ -2,6 +2,7 @@
 
 #include <forward_list>
 
+#include "server/coordinator/share_state/share_state_command.h"
 #include "server/kraft/channel/controller_channel.h"
 #include "server/metadata/state/internal_topics.h"
 #include "server/runtime/log.h"
@@ -68,8 +69,7 @@ void describe_share_state_topic(const BrokerConfig& config, ConfigValues& values
 std::string_view replication_key_of(std::string_view topic) {
   if (topic == kOffsetsTopic.name) return "offsets.topic.replication.factor";
   if (topic == kTransactionStateTopic.name) return "transaction.state.log.replication.factor";
-  return topic == "__share_group_state" ? "share.coordinator.state.topic.replication.factor"
-                                        : "default.replication.factor";
+  return topic == kShareStateTopic ? "share.coordinator.state.topic.replication.factor" : "default.replication.factor";
 }
 
 }  // namespace
@@ -107,7 +107,7 @@ Task<void> AutoTopicCreation::create(std::vector<StoredTopic> topics, std::optio
       describe_transaction_state_topic(config, values, topic);
       continue;
     }
-    if (name.name == "__share_group_state") {
+    if (name.name == kShareStateTopic) {
       describe_share_state_topic(config, values, topic);
       continue;
     }

@@ -77,6 +77,14 @@ class SchemaImport {
                                                  result.error().message.ends_with('.') ? "" : ".")};
   }
 
+  // Returns why the cluster has rejected the change as not valid.  Any other failure ends the import.
+  std::optional<operations::OperationError> try_change(const RegistryCall& wanted) const {
+    const auto result = to_.call(wanted);
+    if (result) return std::nullopt;
+    if (result.error().code != wire::ErrorCode::INVALID_REQUEST) fail(result.error());
+    return result.error();
+  }
+
   static RegistryCall version_call(const Key& key, const char* method = "GET") {
     return {method, {"subjects", key.first, "versions", std::to_string(key.second)}, {{"deleted", "true"}}};
   }
@@ -230,11 +238,8 @@ class SchemaImport {
   }
 
   void add_version(const Key& key) {
-    const auto added =
-        to_.call({"POST", {"subjects", key.first, "versions"}, {}, json::serialize(versions_[key].content)});
-    if (added) return;
-    if (added.error().code != wire::ErrorCode::INVALID_REQUEST) fail(added.error());
-    leave_out(key, added.error());
+    const RegistryCall wanted{"POST", {"subjects", key.first, "versions"}, {}, json::serialize(versions_[key].content)};
+    if (const auto rejection = try_change(wanted)) leave_out(key, *rejection);
   }
 
   void write() {
@@ -245,11 +250,9 @@ class SchemaImport {
     }
     for (auto key = order_.rbegin(); key != order_.rend(); ++key) {
       if (!versions_[*key].is_deleted) continue;
-      const auto deleted = to_.call(version_call(*key, "DELETE"));
-      if (deleted) continue;
-      if (deleted.error().code != wire::ErrorCode::INVALID_REQUEST) fail(deleted.error());
-      warnings_.emplace_back(fmt::format("Version {} of {} is not deleted, unlike at the source: {}", key->second,
-                                         key->first, deleted.error().message));
+      if (const auto rejection = try_change(version_call(*key, "DELETE")))
+        warnings_.emplace_back(fmt::format("Version {} of {} is not deleted, unlike at the source: {}", key->second,
+                                           key->first, rejection->message));
     }
     write_configs();
     end();
@@ -265,10 +268,8 @@ class SchemaImport {
           !old.empty() && !level.empty() && old != level)
         warnings_.emplace_back(fmt::format("The level of {} has changed from {} to {}.", name, old, level));
       if (!level.empty()) config.get_object()["compatibility"] = level;
-      const auto written = to_.call(setting_call("PUT", "config", scope, config));
-      if (written) continue;
-      if (written.error().code != wire::ErrorCode::INVALID_REQUEST) fail(written.error());
-      warnings_.emplace_back(fmt::format("Left out the settings of {}: {}", name, written.error().message));
+      if (const auto rejection = try_change(setting_call("PUT", "config", scope, config)))
+        warnings_.emplace_back(fmt::format("Left out the settings of {}: {}", name, rejection->message));
     }
   }
 

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include "server/metadata/image/topic_rules.h"
 #include "server/tenancy/tenant/name_pattern.h"
 #include "wire/base/ids.h"
 #include "wire/base/java_integer.h"
@@ -12,7 +13,6 @@
 namespace muir::server {
 namespace {
 
-constexpr std::size_t kTopicNameBytesMax = 249;
 constexpr std::string_view kDigits = "0123456789";
 constexpr std::size_t kIdTextBytes = 22;
 constexpr std::string_view kLastLettersOfIds = "AQgw";  // The last letter of 16 bytes in base64 has only two bits.
