@@ -81,7 +81,7 @@ def encryption(folder: pathlib.Path) -> dict[str, str]:
 def objects_in(root: pathlib.Path, topic: str = "") -> list[pathlib.Path]:
     """Returns the objects of a file store without the state of clusters, or those of one topic.  Brokers may delete folders meanwhile."""
     paths = (pathlib.Path(folder, name) for folder, _, names in os.walk(root) for name in names)
-    paths = (path for path in paths if path.parent.parent.name != "muir-clusters")
+    paths = (path for path in paths if "muir-clusters" not in path.parts)
     return sorted(path for path in paths if not topic or re.fullmatch(re.escape(topic) + r"-[\w-]{22}", path.parent.parent.name))
 
 

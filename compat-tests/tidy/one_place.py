@@ -1,10 +1,13 @@
-"""What has exactly one place: the mapping of our errors to Kafka's, the handler of each API key, and each test's tier."""
+"""What has exactly one place: the mapping of our errors to Kafka's, the handler of each API key, the names in the metadata,
+and each test's tier."""
 
 import re
 
 from harness.declared_tests import BEGINNING
 
 TO_WIRE = "server/errors/to_wire.cc"
+CATALOG = "server/metadata/state/state_catalog.h"
+MARK = re.compile(r'"@[a-z-]+:')
 STATEMENT = re.compile(r"[;{}]")
 STRING = re.compile(r'"(?:\\.|[^"\\\n])*"')
 COMMENT = re.compile(r"//[^\n]*|/\*.*?\*/", re.DOTALL)
@@ -29,6 +32,13 @@ def mapping_files(tree):
         code = COMMENT.sub("", STRING.sub('""', text))
         if any("Errc::" in one and "ErrorCode::" in one for one in STATEMENT.split(code)):
             yield str(path)
+
+
+def check_marks(tree):
+    """Nothing is stored in the metadata under a name that has no kind."""
+    for path, text in tree.of_kind(".cc", ".h"):
+        if path.parts[0] == "server" and str(path) != CATALOG and not TESTING.search(path.name) and MARK.search(text):
+            yield f"{path}: spells a name of Muir's own metadata; only {CATALOG} does"
 
 
 def check_handlers(tree, api_names):

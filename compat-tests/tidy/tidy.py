@@ -31,6 +31,7 @@ def complaints(root, api_names=()):
     yield from one_place.check(tree)
     yield from python_imports.check(tree)
     yield from one_place.check_declarations(tree)
+    yield from one_place.check_marks(tree)
     yield from reference_version.check(tree)
     yield from one_place.check_handlers(tree, api_names)
 

@@ -18,6 +18,7 @@
 #include "server/metadata/image/topic_rules.h"
 #include "server/metadata/publishing/metadata_cache.h"
 #include "server/metadata/state/link_resources.h"
+#include "server/metadata/state/state_catalog.h"
 #include "server/request/response_list.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"

@@ -285,9 +285,21 @@ class Candidate {
     schema_.guid = schema_.compute_guid();
     check_size();
     parse();  // The printed text may exceed a limit.
-    const std::int32_t highest = request_.state.highest_id(context_of(subject_));
-    if (highest == INT32_MAX) reject_call(RegistryCode::not_permitted, "This context has no free ids");
-    schema_.id = highest + 1;
+    schema_.id = next_id();
+  }
+
+  // The gap differs after each loss, because the ids after an earlier gap may be lost too.
+  std::int32_t next_id() {
+    constexpr std::uint32_t kGapMin = 1'000'000;
+    const std::string_view context = context_of(subject_);
+    std::int64_t id = std::int64_t{request_.state.highest_id(context)} + 1;
+    if (const std::uint32_t losses = request_.caller.losses;
+        losses != 0 && losses != request_.state.known_losses(context)) {
+      id += std::min<std::int64_t>(kGapMin + losses % kGapMin, (INT32_MAX - id) / 2);
+      request_.decision.records.push_back(RegistryRecord::of_losses(context, losses));
+    }
+    if (id > INT32_MAX) reject_call(RegistryCode::not_permitted, "This context has no free ids");
+    return static_cast<std::int32_t>(id);
   }
 
   // The text stays as the other registry has stored it, also if a reference is lost.  An id concerns all subjects.

@@ -14,6 +14,7 @@ enum class SubjectAccess : std::uint8_t { list, read, write, remove, configure }
 struct RegistryCaller {
   std::function<bool(SubjectAccess, const std::string& subject)> may;  // Empty: everything is allowed.
   std::string_view cluster_id;
+  std::uint32_t losses = 0;  // See sum_of_schema_losses().
   bool is_on_shard = false;  // It gives up a call that would take more than some 100 microseconds.
 };
 

@@ -9,7 +9,7 @@ namespace muir::server {
 
 namespace {
 
-constexpr std::string_view kHighestIdMark = "muir.highest.id";
+constexpr std::string_view kHighestIdMark = "muir.highest.id", kLossesMark = "muir.losses";
 constexpr std::size_t kSettingBytes = 200;
 constexpr std::size_t kStoredSubjectBytesMax = 4096;
 
@@ -36,6 +36,10 @@ RegistryRecord RegistryRecord::of_subject(std::string_view type, const std::stri
 
 RegistryRecord RegistryRecord::of_highest_id(std::string_view context, std::int32_t id) {
   return of_subject("NOOP", std::string(context).append(kHighestIdMark), boost::json::object{{"id", id}});
+}
+
+RegistryRecord RegistryRecord::of_losses(std::string_view context, std::uint32_t sum) {
+  return of_subject("NOOP", std::string(context).append(kLossesMark), boost::json::object{{"sum", std::int64_t{sum}}});
 }
 
 RegistryState::Range RegistryState::entries(const Index& index, const std::string& group, const std::string* subject) {
@@ -84,6 +88,11 @@ std::int32_t RegistryState::highest_id(std::string_view context) const {
   return found == nullptr ? 0 : *found;
 }
 
+std::uint32_t RegistryState::known_losses(std::string_view context) const {
+  const boost::json::value noted = setting("NOOP", std::string(context).append(kLossesMark));
+  return static_cast<std::uint32_t>(json_members::integer(noted, "sum").value_or(0));
+}
+
 void RegistryState::apply(const RegistryRecord& record) {
   boost::json::value key, value;
   try {
@@ -95,7 +104,8 @@ void RegistryState::apply(const RegistryRecord& record) {
   const std::string type(json_members::text(key, "keytype")), subject(json_members::text(key, "subject"));
   if ((record.value && !value.is_object()) || subject.size() > kStoredSubjectBytesMax) return;
   if (type == "SCHEMA") apply_schema(subject, json_members::integer<std::int32_t>(key, "version").value_or(0), value);
-  if (type == "CONFIG" || type == "MODE") apply_setting(type + subject, record.value);
+  if (type == "CONFIG" || type == "MODE" || (type == "NOOP" && subject.ends_with(kLossesMark)))
+    apply_setting(type + subject, record.value);
   if (type == "CONFIG") apply_alias(subject, json_members::text(value, "alias"));
   if (type == "DELETE_SUBJECT" && record.value)
     apply_deletion(subject, json_members::integer(value, "version").value_or(0));

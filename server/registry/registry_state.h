@@ -15,6 +15,7 @@ struct RegistryRecord {
   static RegistryRecord tombstone_of(const StoredSchema& schema);
   static RegistryRecord of_highest_id(std::string_view context, std::int32_t id);
 
+  static RegistryRecord of_losses(std::string_view context, std::uint32_t sum);
   // `type` is CONFIG, MODE or DELETE_SUBJECT.  A null value gives a tombstone.
   static RegistryRecord of_subject(std::string_view type, const std::string& subject, const boost::json::value& value);
 
@@ -50,6 +51,7 @@ class RegistryState {
   std::string target_of(const std::string& subject) const;
 
   std::int32_t highest_id(std::string_view context) const;
+  std::uint32_t known_losses(std::string_view context) const;  // For these it has skipped ids.
   const BucketMap<std::string, std::int32_t>& contexts() const { return highest_ids_; }
   std::size_t memory_bytes() const { return memory_bytes_; }
   std::size_t work_done() const {

@@ -227,6 +227,7 @@ StoreResult<SegmentManifest> SegmentManifest::parse(std::string_view text) {
     if (!crc.is_null()) manifest.indexes[i].crc = crc.number(0, UINT32_MAX);
   }
   manifest.is_encrypted_at_rest = !own["encryptedAtRest"].is_null() && own["encryptedAtRest"].flag();
+  if (!own["lineage"].is_null()) manifest.lineage = own["lineage"].text();
   if (!invalid.empty()) return damaged_object(fmt::format("the manifest's member {} is missing or invalid", invalid));
   manifest.record = parse_segment_record(in["remoteLogSegmentMetadata"].value, manifest);
   return manifest;
@@ -251,6 +252,7 @@ std::string SegmentManifest::format() const {
   // The plug-in rejects unknown members everywhere but in the record.
   json::object copy = record ? format_segment_record(*record) : json::object();
   copy["muir"] = {{"encryptedAtRest", is_encrypted_at_rest}, {"indexCrcs", crcs}};
+  if (!lineage.empty()) copy["muir"].as_object()["lineage"] = lineage;
   out["remoteLogSegmentMetadata"] = std::move(copy);
   return json::serialize(out);
 }

@@ -33,6 +33,7 @@ struct SegmentUpload {
   OwnedBytes producer_snapshot;
   std::string leader_epochs;
   bool is_encrypted_at_rest = false;  // Every batch is encrypted, so a plain one that comes back is damage.
+  std::string lineage;                // Identifies the cluster.
   // Called before each piece with its size.  May block for a quota.  Returns false to cancel the upload.
   std::function<bool(std::size_t)> admit;
 };

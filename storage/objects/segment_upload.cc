@@ -190,6 +190,7 @@ StoreResult<std::optional<OwnedBytes>> write_segment_objects(ObjectStore& object
   SegmentManifest manifest;
   manifest.record = {address.partition, address.segment};
   manifest.is_encrypted_at_rest = upload.is_encrypted_at_rest;
+  manifest.lineage = upload.lineage;
   std::optional<ChunkKey> key;
   if (!settings.key_pair_id.empty()) {
     key = ChunkKey::random();

@@ -10,8 +10,10 @@
 #include "server/broker/links/kept_log_calls.h"
 #include "server/broker/services/broker_services.h"
 #include "server/broker/tenants/tenant_store.h"
+#include "server/broker/tiering/tiering.h"
 #include "server/kraft/channel/node_services.h"
 #include "server/metadata/image/listener_view.h"
+#include "server/metadata/links/state_calls.h"
 #include "server/metadata/state/protections.h"
 
 namespace muir::server {
@@ -23,9 +25,30 @@ constexpr std::chrono::milliseconds kLinkRetryInterval{50};
 constexpr std::chrono::seconds kDefaultsReportInterval{30};  // Controllers of other releases do not store them.
 constexpr std::size_t kCallsToOneBrokerMax = 1'200;          // Each proxy has a poll that waits at the driver.
 
-bool needs_newest_level(const LinkChange& change) {
-  const LinkRecord changed{.settings = change.settings.value_or(ConfigMap())};
-  return links_level_of(changed) > 1 || change.notes.contains(kDrillNote) || !change.closed_topics.empty();
+std::int16_t level_needed_by(const LinkChange& change) {
+  if (!change.state.empty()) return kLinksLevelOfState;
+  if (change.notes.contains(kDrillNote) || !change.closed_topics.empty()) return kLinksLevelOfDrills;
+  return links_level_of({.settings = change.settings.value_or(ConfigMap())});
+}
+
+LinkReply read_followed_state(const MetadataImage& image) {
+  FollowedState state;
+  for (const std::string_view mark : marks_on_standby())
+    for (const ConfigResource& resource : resources_with_mark(image, mark))
+      state[resource.name].insert(image.configs.of(resource).begin(), image.configs.of(resource).end());
+  return to_link_json(state);
+}
+
+// `tiering` may be null.
+Task<LinkReply> announce_losses(MetadataImagePtr image, const Tiering* tiering, Pool& pool) {
+  const bool compacts = tiering != nullptr && tiering->settings().compacts_by_default;
+  const bool has_key = tiering != nullptr && !tiering->settings().secrets_key_file.empty();
+  const auto find = [&] { return find_state_losses(*image, compacts, has_key); };
+  AnnouncedLosses losses;
+  losses.lost = co_await pool.run(find);
+  if (tiering == nullptr) losses.lost.by_restore.clear();
+  for (const LinkRecord& link : all_links(*image)) losses.has_standby |= link.notes.contains(kStandbyNote);
+  co_return to_link_json(losses);
 }
 
 LinkReply read_salt(const MetadataImage& image, const LinkCall& call) {
@@ -144,6 +167,8 @@ Task<LinkReply> Links::serve(LinkCall call) {
   using Kind = PrivateCall::Kind;
   const Kind kind = find_link_call(call.verb).kind;
   if (kind == Kind::salt) co_return read_salt(*image(), call);
+  if (call.verb == kStateVerb) co_return read_followed_state(*image());
+  if (call.verb == kLossesVerb) co_return co_await announce_losses(image(), broker().tiering, pool());
   if (call.verb == kKeptLogsVerb) co_await report_defaults();  // The command that adds a protection waits for it.
   if (kind == Kind::kept_logs) co_return co_await kept_logs_->serve(std::move(call));
   if (kind == Kind::survey) co_return co_await copiers_->survey(std::move(call));
@@ -164,13 +189,13 @@ Task<LinkResult<LinkChangeOutcome>> Links::decide(const LinkChange& change) {
 
 // An older controller would make a part of the change, so an empty one asks for its level first.
 Task<LinkResult<>> Links::change(LinkChange change) {
-  if (needs_newest_level(change)) {
-    if (auto supported = check_links_level(*image(), kLinksLevelMax); !supported) co_return supported;
+  if (const std::int16_t level = level_needed_by(change); level > 1) {
+    if (auto supported = check_links_level(*image(), level); !supported) co_return supported;
     LinkChange nothing;
     nothing.link = change.link;
     const auto asked = co_await decide(nothing);
     if (!asked) co_return asked.error();
-    if (asked->level < kLinksLevelMax)
+    if (asked->level < level)
       co_return LinkError{"The active controller does not support this. Run this release of Muir on it.", true};
   }
   const auto outcome = co_await decide(change);

@@ -11,6 +11,7 @@
 #include "server/metadata/publishing/metadata_lease.h"
 #include "server/metadata/state/internal_topics.h"
 #include "server/metadata/state/protections.h"
+#include "server/metadata/state/schema_losses.h"
 #include "server/runtime/log.h"
 #include "server/tenancy/quota/client_quota_manager.h"
 #include "server/tenancy/quota/tenant_budget.h"
@@ -150,8 +151,10 @@ Task<RegistryResult<RegistryReply>> RegistryWriter::commit(LoadedRegistry& regis
   if (!reading.is_fresh) co_return reading.is_fresh.error();
   RegistryDecision decision;
   OwnedBytes batch;
+  RegistryCaller caller;
+  caller.losses = sum_of_schema_losses(*services_.metadata.image(), owner_prefix_of(registry.topic()));
   const std::function<void()> decide = [&] {
-    decision = decide_registry_call(*reading.view, wanted, {});
+    decision = decide_registry_call(*reading.view, wanted, caller);
     batch = registry_batch_of(decision.records, services_.clock.wall_ms());
   };
   co_await registry.run_for_owner(decide);

@@ -205,7 +205,7 @@ ConfigResult<TenantRecords> decide_tenant_change(const TenantChange& change, con
   if (change.if_delete_at_ms &&
       (entry == nullptr || !entry->tenant || entry->tenant->settings().delete_at_ms != change.if_delete_at_ms))
     return TenantRecords();
-  if (entry != nullptr && entry->tenant && (is_deleted || settings->delete_at_ms)) {
+  if (entry != nullptr && entry->tenant && !change.is_copied && (is_deleted || settings->delete_at_ms)) {
     if (!is_deleted && !change.settings.contains("state") &&
         settings->delete_at_ms < entry->tenant->settings().delete_at_ms.value_or(INT64_MAX))
       return invalid_config("delete.at.ms can only be raised. It has milliseconds. See `muir tenant delete --grace`");
@@ -214,13 +214,14 @@ ConfigResult<TenantRecords> decide_tenant_change(const TenantChange& change, con
   if (entry != nullptr && entry->tenant && entry->tenant->settings().is_encrypted != settings->is_encrypted)
     return invalid_config("The setting encryption cannot change after the tenant is created");
 
+  const bool is_request = !is_deleted && !change.is_copied;
   ConfigResult<> checked;
   if (!is_deleted) checked = check_against_broker(*settings, broker);
-  if (checked && !is_deleted) checked = check_acls_stay(before, *settings);
+  if (checked && is_request) checked = check_acls_stay(before, *settings);
   if (checked && !is_deleted) checked = check_default_replicas(change, entry, *settings, cluster);
   if (checked && !is_deleted) checked = check_among_others(*settings, table);
-  if (checked && !is_deleted) checked = check_changed_security(change, *settings);
-  if (checked && !is_deleted) checked = check_revocations_stay(before, *after);
+  if (checked && is_request) checked = check_changed_security(change, *settings);
+  if (checked && is_request) checked = check_revocations_stay(before, *after);
   if (checked && entry == nullptr) checked = check_new(*settings, cluster, broker);
   // Users of a former tenant of this name must not get into the new one.
   TenantRecords records = entry == nullptr ? table.removal_of(change.name) : TenantRecords();
@@ -286,7 +287,7 @@ ConfigMap describe_tenant(const std::string& name, const TenantTable::Entry& ent
   std::set<std::string> users;
   for (const auto& [key, credential] : entry.access.scram.all()) users.insert(key.user);
   const TopicCounts counts = count_topics(cluster, entry.tenant->prefix());
-  const UsageFigures usage = entry.total_usage();
+  const UsageFigures usage = entry.usage_on_all_clusters();
   const std::pair<std::string_view, std::int64_t> figures[] = {
       {"access.bytes", static_cast<std::int64_t>(entry.access_bytes())},
       {"acls", std::ssize(entry.access.acls.all())},

@@ -24,6 +24,7 @@ struct TenantChange {
   std::vector<OwnedBytes> credentials;                                      // UserScramCredentialRecord frames.
   bool replaces_settings = false;  // Removes the other settings, except for the secret, `state` and `encryption`.
   bool adds_recommended = false;
+  bool is_copied = false;  // Another cluster has decided it, so only what depends on this one is checked.
   std::optional<std::int64_t> if_delete_at_ms;  // Nothing changes unless the tenant still has this value.
 };
 

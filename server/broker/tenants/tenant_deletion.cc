@@ -8,6 +8,7 @@
 #include "server/metadata/links/link_record.h"
 #include "server/metadata/state/deletions.h"
 #include "server/metadata/state/internal_topics.h"
+#include "server/metadata/state/state_catalog.h"
 #include "server/tenancy/tenant/owned_topics.h"
 
 namespace muir::server {
@@ -25,6 +26,8 @@ std::string state_left_of(const TenantTable::Entry& entry, const MetadataImage& 
   if (const auto topics = count_topics(cluster, prefix).topics; topics > 0) return fmt::format("{} topics", topics);
   if (!deletions_with_prefix(cluster, prefix).empty()) return "the purge of its deleted topics";
   if (!groups_with_configs(cluster, prefix).empty()) return "the settings of groups";
+  if (const auto left = resources_left_of(cluster, prefix); !left.empty())
+    return std::string(row_of(*kind_of(left.front())).name);
   const std::int64_t mark = sweep_mark(cluster);
   for (const StoredTopic& name : coordinator_topics()) {
     const TopicImage* const topic = cluster.topics.find(name.view());

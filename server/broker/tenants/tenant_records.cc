@@ -125,6 +125,15 @@ std::string UsageFigures::to_string() const {
   return join(parts, ",");
 }
 
+UsageFigures UsageFigures::totals_above(const UsageFigures& other) const {
+  using F = UsageFigures;
+  UsageFigures excess;
+  for (const auto total : {&F::requests, &F::produced_bytes, &F::fetched_bytes, &F::cpu_microseconds, &F::written_bytes,
+                           &F::read_bytes, &F::logins, &F::mutations})
+    excess.*total = this->*total > other.*total ? this->*total - other.*total : 0;
+  return excess;
+}
+
 UsageFigures& UsageFigures::operator+=(const UsageFigures& other) {
   for (const auto& [name, member] : kFigures) this->*member += other.*member;
   return *this;

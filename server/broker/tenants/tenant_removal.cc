@@ -11,6 +11,7 @@
 #include "server/metadata/state/deletions.h"
 #include "server/metadata/state/internal_topics.h"
 #include "server/metadata/state/protections.h"
+#include "server/metadata/state/state_catalog.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/tenancy/tenant/owned_topics.h"
@@ -159,7 +160,8 @@ Task<void> remove_from_metadata(ControllerChannel& controller, MetadataImagePtr 
   DeletionChange purge;
   for (const DeletionEntry& entry : deletions_with_prefix(*image, prefix))
     if (purge.purged.size() < kRemovedAtOnceMax) purge.purged.push_back(entry.id);
-  if (purge.purged.empty()) co_return;
+  if (!resources_left_of(*image, prefix).empty()) purge.removed_prefix = prefix;
+  if (purge.purged.empty() && purge.removed_prefix.empty()) co_return;
   const auto purged = co_await change_deletions(controller, std::move(purge));
   if (!purged) note_failure("deleted topics", purged.error().message);
 }

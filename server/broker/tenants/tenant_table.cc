@@ -175,10 +175,12 @@ UsageFigures Entry::total_usage() const {
   for (auto [node_id, figures] : usage) {
     if (!brokers->trusts_report_of(node_id) || outdated.contains(node_id))
       figures.stored_bytes = figures.remote_bytes = figures.state_bytes = figures.connections = 0;
-    total += figures;
+    if (node_id != UsageFigures::kUnbilledNode) total += figures;
   }
   return total;
 }
+
+UsageFigures Entry::usage_on_all_clusters() const { return total_usage() += usage_of(UsageFigures::kUnbilledNode); }
 
 void TenantTable::apply(std::string_view key_text, Value value) {
   const auto key = TenantKey::parse(key_text);

@@ -47,6 +47,7 @@ class TenantTable {
     UsageFigures usage_of(std::int32_t node_id) const;
     // The values of the moment are those of the running brokers.
     UsageFigures total_usage() const;
+    UsageFigures usage_on_all_clusters() const;  // Also has what is in the history of another cluster.
 
     std::string cluster_id;  // Also if the settings are not valid.
     ConfigMap settings;

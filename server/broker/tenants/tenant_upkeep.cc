@@ -12,6 +12,7 @@
 #include "server/kraft/channel/controller_channel.h"
 #include "server/kraft/channel/node_services.h"
 #include "server/kraft/channel/system_topic_creation.h"
+#include "server/metadata/links/link_record.h"
 #include "server/metadata/state/internal_topics.h"
 #include "server/replica/cleaning/log_cleaner.h"
 #include "server/replica/encryption/shared_keys.h"
@@ -229,7 +230,8 @@ Task<void> TenantUpkeep::end_periods_of_grace() {
   for (const auto& [name, entry] : store_.table().entries()) {
     if (!entry.tenant || entry.tenant->settings().state != TenantState::suspended) continue;
     const std::optional<std::int64_t> end = entry.tenant->settings().delete_at_ms;
-    if (end && *end <= now_ms)
+    // The source of a link decides about its tenants.
+    if (end && *end <= now_ms && !unfinished_link_into(*image(), entry.tenant->prefix()))
       due.emplace_back(TenantChange{.name = name, .if_delete_at_ms = end}).settings["state"] = "deleted";
   }
   for (const TenantChange& change : due) {

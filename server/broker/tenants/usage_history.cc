@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "server/broker/services/broker_services.h"
+#include "server/broker/tenants/carried_usage.h"
 #include "server/kraft/channel/node_services.h"
 #include "server/kraft/channel/system_topic_creation.h"
 #include "server/replica/partitions/special_timestamp.h"
@@ -176,7 +177,10 @@ Task<CallResult<ConfigMap>> UsageHistory::add_up(UsagePeriod wanted) {
       for (const auto& [key, reading] : present.readings) period.apply(key, reading.to_string());
       return period.finish(end);
     };
-    co_return co_await services_.pool.run(finish);
+    ConfigMap result = co_await services_.pool.run(finish);
+    if (std::string gaps = usage_gaps_in(store_.table(), wanted.from(), wanted.to()); !gaps.empty())
+      result["gap"] = std::move(gaps);
+    co_return result;
   }
 }
 

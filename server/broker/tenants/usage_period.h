@@ -26,6 +26,7 @@ class UsagePeriod {
   void apply(std::string_view key, std::string_view value);
 
   std::int64_t from() const { return from_; }
+  std::int64_t to() const { return to_; }
   const std::string& tenant() const { return tenant_; }
 
   // Returns the time of the round with which it has begun.

@@ -104,6 +104,7 @@ Task<bool> SegmentUploader::upload_next(TieredReplica& replica, TransferOwner ow
   address.segment.broker = context_.settings.self;
   address.segment.event_timestamp_ms = context_.wall_ms();
   storage::SegmentUpload content = content_of(std::move(**closed), view->cipher.get());
+  content.lineage = context_.broker.owned->claim().value_or(StoreClaim()).lineage;
   const bool is_uploaded = co_await upload(replica, std::move(owner), std::move(address), std::move(content));
   replica.repeats_upload = !is_uploaded;
   co_return is_uploaded;

@@ -7,7 +7,7 @@
 #include "server/coordinator/group/group_record.h"
 #include "server/coordinator/host/coordinator_partitions.h"
 #include "server/metadata/image/record_codec.h"
-#include "server/metadata/state/link_resources.h"
+#include "server/metadata/state/state_catalog.h"
 #include "server/metadata/state/system_topics.h"
 #include "storage/tiering/remote_records.h"
 #include "wire/schema/config_record.h"
@@ -22,13 +22,13 @@ const PartitionRegistration* first_metadata_partition(const MetadataImage& image
   return topic == nullptr ? nullptr : topic->partition(PartitionId{0});
 }
 
-// The settings of brokers and links have passwords, and belong to the old machines.
 bool is_restorable(ByteView frame) {
   const RecordHead head = *read_record_head(frame);
-  if (head.type != MetadataRecordType::CONFIG_RECORD) return head.type != MetadataRecordType::FEATURE_LEVEL_RECORD;
+  if (head.type != MetadataRecordType::CONFIG_RECORD) return row_of(kind_of(head.type)).is_uploaded();
   const auto record = *decode_record<wire::ConfigRecord>(head);
-  const ConfigResource resource{config_resource_type_of(record.resource_type), std::string(record.resource_name)};
-  return resource.type != ConfigResourceType::BROKER && !is_link_resource(resource);
+  const auto kind =
+      kind_of(ConfigResource{config_resource_type_of(record.resource_type), std::string(record.resource_name)});
+  return kind && row_of(*kind).is_uploaded();
 }
 
 void add_records(const MetadataImage& part, StateEntries& entries) {
@@ -52,11 +52,10 @@ void add_cluster(const MetadataImage& image, StateEntries& entries) {
   add_records(part, entries);
 }
 
-// The settings, users and ACLs of the tenants.
+// The records of the tenants that a restore returns.
 struct LastingTenantRecords final : ReplayTable {
   CallResult<> apply(std::string_view key, std::optional<ByteView> value) override {
-    const std::string_view kind = key.substr(key.find('/') + 1);
-    if (!kind.starts_with("setting/") && !kind.starts_with("access/")) return {};
+    if (!row_of(kind_of_tenant_record(key)).is_uploaded()) return {};
     if (value) {
       records[std::string(key)] = {++count, std::string(as_text(*value))};
     } else {
@@ -118,7 +117,9 @@ Task<bool> add_offsets(const CoordinatorPartitions& coordinator, PartitionKey ke
 // The barrier keeps a broker that is cut off from replacing newer state.
 Task<void> StateUploader::upload_if_due() {
   constexpr std::size_t kRoundsPerRenewal = 12;  // An object may have been removed, or replaced by a late write.
-  if (!context_.is_owner) troubles().clear(Job::tiered_state, "");
+  if (!context_.is_owner)
+    for (const std::string_view subject : {std::string_view(), PieceUploader::kSubject})
+      troubles().clear(Job::tiered_state, subject);
   if (context_.now() < due_at_ || !context_.is_owner) co_return;
   due_at_ = Instant::max();
   problem_.clear();
@@ -136,6 +137,8 @@ Task<void> StateUploader::upload_if_due() {
     co_await upload_log_ends();
     if (first->leader == context_.settings.self) co_await upload_cluster(image);
     if (first->leader == context_.settings.self) co_await upload_secrets(image);
+    // The offsets of groups are older than the pieces, so they point into them.
+    context_.tasks.spawn("upload compacted logs", pieces_.upload_round(first->leader == context_.settings.self));
   }
   troubles().set(Job::tiered_state, "", problem_);
   due_at_ = first != nullptr && problem_.empty() ? context_.now() + context_.settings.state_interval() : Instant{};
@@ -152,11 +155,15 @@ Task<void> StateUploader::upload_cluster(MetadataImagePtr image) {
   entries.emplace_back("retention.bytes", std::to_string(settings.default_retention_bytes));
   if (has_secrets) entries.emplace_back("secrets", "");
   const std::string key_file = settings.secrets_key_file;
+  const bool compacts = settings.compacts_by_default;
   const auto add = [&] {
     if (has_secrets) {
       const auto key = key_file.empty() ? storage::StoreError() : SecretsKey::read(key_file);
       entries.back().second = key ? key->object : "no key";
     }
+    entries.emplace_back("names.losses", "true");
+    for (std::string& name : find_state_losses(*image, compacts, !key_file.empty()).by_restore)
+      entries.emplace_back("lost", std::move(name));
     add_cluster(*image, entries);
   };
   co_await pool_.run_paid(add);

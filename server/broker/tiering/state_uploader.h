@@ -3,6 +3,7 @@
 #include <map>
 
 #include "server/broker/client/internal_client.h"
+#include "server/broker/tiering/piece_uploader.h"
 #include "server/broker/tiering/tiering_context.h"
 
 namespace muir::server {
@@ -16,6 +17,7 @@ class StateUploader {
       : context_(context), client_(context.make_client(dialer)) {}
 
   Task<void> upload_if_due();
+  void note_deletion(const Uuid& topic_id) { pieces_.note_deletion(topic_id); }
   void close() { client_.close(); }
 
  private:
@@ -29,6 +31,7 @@ class StateUploader {
 
   TieringContext& context_;
   InternalClient client_;
+  PieceUploader pieces_{context_};
   Instant due_at_{};
   std::string problem_;
   std::map<std::string, std::pair<Epoch, std::size_t>> uploaded_;  // With a hash of the content.

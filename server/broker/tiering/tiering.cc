@@ -57,6 +57,7 @@ Task<void> Tiering::apply(MetadataImagePtr image, const MetadataChanges& changes
   std::vector<Uuid> changed(changes.changed_topics.begin(), changes.changed_topics.end());
   for (const auto& [id, name] : changed_deletions(changes))
     if (!has_deletion(*image, id) && image->topics.find(id) == nullptr) sweeper_.note_deletion(id);
+  for (const Uuid& id : topics_gone_for_good(*image, changes)) state_.note_deletion(id);
   for (const auto& [id, name] : changes.deleted_topics) changed.push_back(id);
   for (const ConfigResource& resource : changes.configs) {
     const TopicImage* const topic = image->topics.find(StoredTopicView(resource.name));

@@ -30,6 +30,7 @@ class Tiering final : public RemoteLogs, public MetadataSubscriber {
   // Makes all tasks end soon.  Only the stop of the shard waits for them, so a hanging store does not keep logs open.
   void stop();
 
+  const TieringSettings& settings() const { return context_.settings; }
   TieringFigures figures() const;
   KeptStore kept_store(storage::Disk& disk);
   SharedKeys* shared_keys() const { return context_.broker.shared_keys; }

@@ -60,6 +60,7 @@ ConfigResult<TieringSettings> TieringSettings::from(const BrokerConfig& config) 
   const TopicConfig defaults = TopicConfig::resolve({}, config);
   settings.default_retention_ms = defaults.retention_ms.count();
   settings.default_retention_bytes = defaults.retention_bytes;
+  settings.compacts_by_default = defaults.cleanup_compact;
   settings.task_interval = time("remote.log.manager.task.interval.ms");
   settings.retry_backoff = time("remote.log.manager.task.retry.backoff.ms");
   settings.fetch_wait_max = time("remote.fetch.max.wait.ms");

@@ -27,6 +27,7 @@ struct TieringSettings {
   std::string secrets_key_file;
   std::int64_t default_retention_ms = -1;
   std::int64_t default_retention_bytes = -1;
+  bool compacts_by_default = false;
   std::chrono::milliseconds task_interval{};
   std::chrono::milliseconds retry_backoff{};
   std::chrono::milliseconds fetch_wait_max{};

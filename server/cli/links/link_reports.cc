@@ -247,6 +247,8 @@ void show_promotion(const json::value& result, Report& report) {
                           ? "Promoted by a failover. The source's records from COPY-END on are not here. SOURCE-END is "
                             "the last end that the link saw; the source may have more."
                           : "Promoted by a switch.");
+  if (!promotion.not_copied.empty())
+    report.add_sentence(fmt::format("Not copied: {}.", fmt::join(promotion.not_copied, "; ")));
   if (promotion.may_lack_state)
     report.add_sentence("The link had not finished its first pass. Topics, groups and transactions may be missing.");
   std::vector<Column> columns{{"TOPIC", "topic"}, {"PARTITION", "partition"}, {"COPY-END", "begin"}};

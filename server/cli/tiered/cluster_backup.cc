@@ -85,6 +85,7 @@ storage::StoreResult<std::vector<ClusterBackup>> ClusterBackup::find_all(const T
 storage::StoreResult<> ClusterBackup::load_details(const TieredStore& store, const std::string& key_file) {
   constexpr std::string_view kOffsets = "offsets-";
   for (const std::string& name : objects) {
+    chains.add(name);
     const auto index =
         name.starts_with(kOffsets) ? parse_java_integer<std::int32_t>(name.substr(kOffsets.size())) : std::nullopt;
     if (!index && !name.starts_with("logs-")) continue;
@@ -97,14 +98,15 @@ storage::StoreResult<> ClusterBackup::load_details(const TieredStore& store, con
   if (owner && owner->text("place").empty())
     losses.emplace_back("This store was released for a move. Another one may have newer records.");
   const std::string newest = summary.text("secrets");
-  const auto key = key_file.empty() ? SecretsKey() : SecretsKey::read(key_file);
-  if (!key) return key.error();
-  if (objects.contains(key->object)) {
-    if (const auto loaded = load_into(*this, store, key->object, &key->key); !loaded) return loaded.error();
-    if (!newest.empty() && newest != key->object)
+  const auto read = key_file.empty() ? SecretsKey() : SecretsKey::read(key_file);
+  if (!read) return read.error();
+  key = *read;
+  if (objects.contains(key.object)) {
+    if (const auto loaded = load_into(*this, store, key.object, &key.key); !loaded) return loaded.error();
+    if (!newest.empty() && newest != key.object)
       losses.emplace_back("Users and tenants may be old: the last upload did not use this key.");
   } else if (newest.starts_with("secrets-")) {
-    losses.emplace_back(newest == key->object
+    losses.emplace_back(newest == key.object
                             ? "Users and tenants are missing in the store."
                             : "Users and tenants need the old cluster's muir.tiered.secrets.key.file.");
   }

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "server/metadata/image/partition_key.h"
+#include "server/metadata/tiering/log_pieces.h"
 #include "server/metadata/tiering/store_claim.h"
 
 namespace muir::server {
@@ -37,6 +38,8 @@ struct ClusterBackup {
   std::map<PartitionKey, Extent> logs;
   std::map<std::int32_t, StateEntries> offsets;  // By the partition of __consumer_offsets.
   StateEntries tenants;
+  PieceChains chains;
+  SecretsKey key;  // Without an object if there is none.
   std::vector<std::string> losses;
 };
 

@@ -77,13 +77,13 @@ class FreshNode {
     return {};
   }
 
-  ConfigResult<> write(const RestorePlan& plan, const std::vector<std::int32_t>& replicas) {
+  ConfigResult<> write(const TieredStore& store, const RestorePlan& plan, const std::vector<std::int32_t>& replicas) {
     ProgressLine line;
     const RestoreLayout layout = RestoreLayout::of(config_, cluster_id_, replicas);
-    Result<> done = ok();
     if (config_.node_id.value == replicas.front()) {
-      done = write_restored_logs(disk_, config_.log_dirs, plan, layout,
-                                 [&line](std::string_view text) { line.set(text); });
+      const auto written = write_restored_logs(store, disk_, config_.log_dirs, plan, layout,
+                                               [&line](std::string_view text) { line.set(text); });
+      if (!written) return failed_write(written.error());
     }
     MetadataImage formatted;
     MetadataChanges changes;
@@ -95,12 +95,9 @@ class FreshNode {
     });
     const auto records = restored_metadata_records(plan, layout, config_, formatted.features);
     bootstrap_.insert(users.begin(), records.begin(), records.end());
-    if (done)
-      done = write_bootstrap_checkpoint(disk_, config_.metadata_log_dir, bootstrap_, system_clock().wall_ms())
-                 .run_inline();
-    if (!done)
-      return invalid_config(
-          fmt::format("Failed to write the log directories: {}. {}", done.error().message(), kFormatAgain));
+    const auto done =
+        write_bootstrap_checkpoint(disk_, config_.metadata_log_dir, bootstrap_, system_clock().wall_ms()).run_inline();
+    if (!done) return failed_write({.message = done.error().message()});
     const auto effective = read_bootstrap_checkpoint(disk_, config_.metadata_log_dir).run_inline();
     if (!effective || *effective != bootstrap_) {
       return invalid_config(
@@ -110,6 +107,13 @@ class FreshNode {
   }
 
  private:
+  static ConfigError failed_write(const storage::StoreError& error) {
+    return invalid_config(
+        fmt::format("Failed to write the log directories: {}. {}{}", error.message,
+                    storage::is_lost_object(error) ? "To restore without that object, move it out of the store. " : "",
+                    kFormatAgain));
+  }
+
   bool has_log(const std::string& path) {
     const auto names = disk_.list(path).get();
     return !names || std::ranges::any_of(*names, [&](const std::string& name) {
@@ -129,7 +133,7 @@ void print_restore_plan(const RestorePlan& plan) {
   boost::json::array rows;
   for (const auto& [name, topic] : plan.topics) {
     for (std::int32_t index = 0; const RestoredPartition& partition : topic.partitions) {
-      std::int64_t bytes = 0;
+      std::int64_t bytes = partition.chain ? partition.chain->size_bytes() : 0;
       for (const storage::RemoteSegment& segment : partition.segments) bytes += segment.size_bytes;
       rows.push_back(boost::json::object{{"topic", name},
                                          {"id", topic.id.to_string()},
@@ -192,7 +196,7 @@ ConfigResult<> restore_node(const BrokerConfig& config, const TieredStore& store
   }
   if (const auto noted = remember_store(config.metadata_log_dir, store); !noted)
     return invalid_config(noted.error().message);
-  if (auto written = node.write(*plan, *replicas); !written) return written;
+  if (auto written = node.write(store, *plan, *replicas); !written) return written;
   fmt::print(
       "Node {} is restored. Before you start any node, this command must have run on every controller and on broker "
       "{}.\n"

@@ -5,7 +5,10 @@
 #include "server/config/files/config_text.h"
 #include "server/metadata/image/config_resource.h"
 #include "server/metadata/image/record_codec.h"
+#include "server/metadata/state/deletions.h"
 #include "server/metadata/state/link_resources.h"
+#include "server/metadata/state/schema_losses.h"
+#include "server/metadata/state/state_catalog.h"
 #include "server/metadata/state/system_topics.h"
 #include "storage/tiering/remote_records.h"
 #include "wire/base/java_integer.h"
@@ -88,7 +91,7 @@ ConfigMap restored_configs(const std::string& name, const RestoredTopic& topic, 
   return configs;
 }
 
-void add_access_records(const MetadataImage& old, const FeaturesImage& features, RestoredRecords& records) {
+void add_other_records(const MetadataImage& old, const FeaturesImage& features, RestoredRecords& records) {
   MetadataImage access;
   access.features = features;
   access.acls = old.acls;
@@ -97,9 +100,20 @@ void add_access_records(const MetadataImage& old, const FeaturesImage& features,
   for (OwnedBytes& frame : access.to_records())
     if (read_record_head(frame)->type != MetadataRecordType::FEATURE_LEVEL_RECORD)
       records.frames.push_back(std::move(frame));
-  for (const auto& [resource, configs] : old.configs.all())
-    if (resource.type == ConfigResourceType::GROUP || resource.type == ConfigResourceType::CLIENT_METRICS)
-      records.add_configs(resource, *configs);
+  for (const auto& [resource, configs] : old.configs.all()) {
+    const auto kind = kind_of(resource);
+    const bool is_of_topic = kind == StateKind::topics || kind == StateKind::origins;  // See add_origin().
+    if (kind && row_of(*kind).is_uploaded() && !is_of_topic) records.add_configs(resource, *configs);
+  }
+  records.add_configs(schema_losses_resource(""), {{"restore", new_schema_loss(Uuid::random())}});
+}
+
+// The state of an earlier release lacks it, but the objects show the first name.
+void add_origin(const std::string& name, const RestoredTopic& topic, const MetadataImage& old,
+                RestoredRecords& records) {
+  ConfigMap origin = old.configs.of(origin_resource(topic.id));
+  if (topic.has_segments && topic.name_in_store != name) origin["name"] = topic.name_in_store;
+  records.add_configs(origin_resource(topic.id), origin);
 }
 
 }  // namespace
@@ -132,13 +146,15 @@ std::vector<OwnedBytes> restored_metadata_records(const RestorePlan& plan, const
   const std::int32_t min_isr = metadata_topic_number(config, "min.isr", layout.replicas.size() > 2 ? 2 : 1);
   records.add_system_topic(storage::kRemoteLogMetadataTopic, layout.metadata_topic_id, layout.metadata_partition_count,
                            {{"min.insync.replicas", std::to_string(min_isr)}});
-  for (const auto& [name, partitions] :
-       {std::pair{"__consumer_offsets", plan.offsets_partitions}, {"__muir_tenants", backup.tenants.empty() ? 0 : 1}})
+  for (const auto& [name, partitions] : {std::pair{"__consumer_offsets", plan.offsets_partitions},
+                                         {"__muir_tenants", backup.tenants.empty() ? 0 : 1},
+                                         {"__muir_usage", plan.usage.chain ? 1 : 0}})
     if (partitions > 0)
       records.add_system_topic(name, layout.id_of(name), partitions,
                                backup.image.configs.of({ConfigResourceType::TOPIC, name}));
-  add_access_records(backup.image, features, records);
+  add_other_records(backup.image, features, records);
   for (const auto& [name, topic] : plan.topics) {
+    add_origin(name, topic, backup.image, records);
     records.add_topic(name, topic.id, restored_configs(name, topic, backup, config));
     for (std::int32_t index = 0; const RestoredPartition& partition : topic.partitions) {
       records.add_partition(topic.id, index++, partition.next_epoch);

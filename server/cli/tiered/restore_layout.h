@@ -13,7 +13,7 @@ struct RestoreLayout {
   Uuid metadata_topic_id;
   std::int32_t metadata_partition_count = 0;
 
-  // Returns the id of __consumer_offsets or __muir_tenants.
+  // Returns the id of any other system topic.
   Uuid id_of(std::string_view system_topic) const;
   // Returns whether a restore has created a __remote_log_metadata with this id.
   static bool is_restored(const Uuid& metadata_topic_id);

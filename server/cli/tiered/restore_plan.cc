@@ -34,13 +34,17 @@ std::string restore_problem(const ListedSegment& listed) {
 }
 
 // A name has several ids if its topic was deleted and created again before the old objects were removed.
-void choose_topics(const StoreInventory& inventory, RestorePlan& plan) {
+void choose_topics(const StoreInventory& inventory, const RestoreChoice& choice, RestorePlan& plan) {
+  const auto name_of = [&known = plan.backup.topics](const storage::RemotePartition& partition) {
+    return known.contains(partition.topic_id) ? known.at(partition.topic_id).name : partition.topic;
+  };
   std::map<std::string, std::map<Uuid, std::int64_t>> last_uploads;
   std::map<Uuid, std::string> names;
   std::vector<const ListedSegment*> usable;
   const std::set<Uuid> rolled_back = find_rolled_back_segments(inventory);
   for (const auto& [stem, listed] : inventory) {
     const storage::RemotePartition& partition = listed.name.partition;
+    if (!is_selected_topic(choice.topics, {name_of(partition), partition.topic_id})) continue;
     std::string problem = rolled_back.contains(listed.name.id) ? kRolledBack : restore_problem(listed);
     if (problem.empty() && names.try_emplace(partition.topic_id, partition.topic).first->second != partition.topic) {
       problem = "another topic has the same id";
@@ -51,20 +55,20 @@ void choose_topics(const StoreInventory& inventory, RestorePlan& plan) {
       list.push_back(fmt::format("{} is left out: {}.", stem, problem));
       continue;
     }
-    std::int64_t& last = last_uploads[partition.topic][partition.topic_id];
+    std::int64_t& last = last_uploads[name_of(partition)][partition.topic_id];
     last = std::max(last, listed.segment->event_timestamp_ms);
     usable.push_back(&listed);
   }
   for (const auto& [name, ids] : last_uploads) {
     const Uuid newest = std::ranges::max_element(ids, {}, [](const auto& id) { return id.second; })->first;
-    plan.topics[name] = {.id = newest, .has_segments = true};
+    plan.topics[name] = {.id = newest, .has_segments = true, .name_in_store = names.at(newest)};
     for (const auto& [id, time] : ids) {
       if (id != newest)
         plan.notes.push_back(fmt::format("An older topic {} with the id {} is left out.", name, id.to_string()));
     }
   }
   for (const ListedSegment* const listed : usable) {
-    RestoredTopic& topic = plan.topics[listed->name.partition.topic];
+    RestoredTopic& topic = plan.topics[name_of(listed->name.partition)];
     if (topic.id != listed->name.partition.topic_id) continue;
     const auto index = static_cast<std::size_t>(listed->name.partition.partition.value);
     topic.partitions.resize(std::max(topic.partitions.size(), index + 1));
@@ -143,7 +147,7 @@ void note_partition(const storage::RemotePartition& name, const RestoredPartitio
     plan.losses.push_back(fmt::format("{} lacks the offsets {} to {}. The older records are left out.", subject,
                                       partition.gap_start->value, partition.start_offset.value - 1));
   }
-  if (partition.start_offset < partition.end_offset && partition.producer_snapshot.empty()) {
+  if (partition.start_offset < partition.end_offset && partition.producer_snapshot.empty() && !partition.chain) {
     plan.notes.push_back(subject +
                          " has no producer snapshot. Transactions that are open at its end count as committed.");
   }
@@ -157,15 +161,21 @@ void note_partition(const storage::RemotePartition& name, const RestoredPartitio
 
 storage::StoreResult<RestorePlan> plan_restore(const TieredStore& store, const RestoreChoice& choice,
                                                const TieredProgress& progress) {
-  auto inventory = take_inventory(*store.objects, store.key_prefix, choice.topics, progress);
+  const auto backups = ClusterBackup::find_all(store);
+  if (!backups) return backups.error();
+  std::vector<std::string> selected = choice.topics;
+  for (const ClusterBackup& backup : *backups)
+    for (const auto& [id, topic] : backup.topics)
+      if (std::ranges::count(choice.topics, topic.name) > 0) selected.push_back(id.to_string());
+  auto inventory = take_inventory(*store.objects, store.key_prefix, selected, progress);
   if (!inventory) return inventory.error();
   RestorePlan plan;
-  if (const auto chosen = choose_backup(store, choice, *inventory, plan); !chosen) return chosen.error();
-  choose_topics(*inventory, plan);
+  if (const auto chosen = choose_backup(store, *backups, choice, *inventory, plan); !chosen) return chosen.error();
+  choose_topics(*inventory, choice, plan);
   std::vector<std::pair<storage::RemotePartition, RestoredPartition*>> all;
   for (auto& [name, topic] : plan.topics) {
     for (std::int32_t index = 0; RestoredPartition & partition : topic.partitions) {
-      all.emplace_back(storage::RemotePartition{name, topic.id, PartitionId{index++}}, &partition);
+      all.emplace_back(storage::RemotePartition{topic.name_in_store, topic.id, PartitionId{index++}}, &partition);
     }
   }
   const auto done = run_transfers(all.size(), "Reading the ends of partitions", progress, [&](std::size_t i) {

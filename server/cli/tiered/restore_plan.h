@@ -23,18 +23,21 @@ struct RestoredPartition {
   std::int64_t largest_producer_id = 0;
   bool is_encrypted_at_rest = false;
   std::optional<Offset> gap_start;  // The store has older records, but none from here to the start offset.
+  std::optional<PieceChain> chain;  // Instead of segments.
 };
 
 struct RestoredTopic {
   Uuid id;
   std::vector<RestoredPartition> partitions;
   bool has_segments = false;
+  std::string name_in_store = {};  // Of the segments.  It differs after an undelete under another name.
 };
 
 // Depends only on the content of the store, so each node computes the same plan.
 struct RestorePlan {
   std::map<std::string, RestoredTopic> topics;
   ClusterBackup backup;
+  RestoredPartition usage;  // The log of __muir_usage.
   std::int32_t offsets_partitions = 0;
   std::int64_t next_producer_id = 0;
   std::vector<std::string> notes;

@@ -4,6 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "server/cli/tiered/restored_pieces.h"
+#include "server/metadata/state/system_topics.h"
+#include "server/tenancy/tenant/tenant_settings.h"
 #include "storage/disk/atomic_file.h"
 #include "storage/encryption/log_cipher.h"
 #include "storage/log/batches/batch_header.h"
@@ -26,6 +29,7 @@ struct RestoredFiles {
   storage::LeaderEpochs epochs;
   std::map<std::string, OwnedBytes> files;
   Offset base_offset = end_offset;  // Identifies the last segment.
+  std::map<ProducerId, std::int16_t> open_transactions{};
 
   OwnedBytes& segment() { return files[storage::offset_file_name(base_offset, storage::kLogSuffix)]; }
 
@@ -35,27 +39,41 @@ struct RestoredFiles {
   }
 
   void append(OwnedBytes batch, Epoch epoch) {
-    if (segment().size() > kRestoredSegmentBytes) base_offset = end_offset;
     if (epochs.latest_epoch() != epoch) epochs.assign(epoch, end_offset);
     wire::set_base_offset(batch, end_offset);
     wire::set_leader_epoch(batch, epoch);
-    end_offset = wire::BatchView::parse(batch)->end_offset();
-    OwnedBytes& bytes = segment();
-    bytes.insert(bytes.end(), batch.begin(), batch.end());
+    add_stored(batch, wire::BatchView::parse(batch)->end_offset());
+  }
+
+  // Keeps the offsets and the epoch.  Messages of the old formats have no epoch.
+  void add_stored(ByteView bytes, Offset end) {
+    const auto batch = wire::BatchView::parse(bytes);
+    const Offset first = batch ? batch->base_offset() : end_offset;
+    if (segment().size() > kRestoredSegmentBytes || end - base_offset > INT32_MAX) base_offset = first;
+    if (batch && epochs.latest_epoch().value_or(kNoEpoch) < batch->leader_epoch())
+      epochs.assign(batch->leader_epoch(), epochs.latest_epoch() ? first : std::min(first, start_offset));
+    if (batch && batch->is_control()) open_transactions.erase(batch->producer_id());
+    if (batch && batch->is_transactional() && !batch->is_control())
+      open_transactions[batch->producer_id()] = batch->producer_epoch();
+    segment().insert(segment().end(), bytes.begin(), bytes.end());
+    end_offset = end;
+  }
+
+  // No coordinator knows an open transaction, so it would block read_committed forever.
+  void abort(ProducerId id, std::int16_t producer_epoch, std::int32_t coordinator_epoch, Epoch epoch) {
+    const storage::EndTxnMarker marker{true, std::max(coordinator_epoch, 0), system_clock().wall_ms()};
+    append(marker.to_batch(id, producer_epoch), epoch);
   }
 };
 
-// No coordinator knows the open transactions, so they would block read_committed forever.
 RestoredFiles files_of_partition(const RestoredPartition& partition) {
   RestoredFiles log{partition.start_offset, partition.end_offset, partition.epochs};
   if (!partition.producer_snapshot.empty()) {
     log.files[storage::offset_file_name(partition.end_offset, storage::kSnapshotSuffix)] = partition.producer_snapshot;
   }
   if (partition.is_encrypted_at_rest) log.add_text(storage::kEncryptionMetadataFile, "");
-  for (const storage::ProducerEntry& producer : partition.open_transactions) {
-    const storage::EndTxnMarker abort{true, std::max(producer.coordinator_epoch, 0), system_clock().wall_ms()};
-    log.append(abort.to_batch(producer.producer_id, producer.producer_epoch), partition.next_epoch);
-  }
+  for (const storage::ProducerEntry& producer : partition.open_transactions)
+    log.abort(producer.producer_id, producer.producer_epoch, producer.coordinator_epoch, partition.next_epoch);
   return log;
 }
 
@@ -69,28 +87,50 @@ RestoredFiles files_of_entries(const StateEntries& entries) {
   return log;
 }
 
+storage::StoreResult<> as_store_result(const Result<>& done) {
+  return done ? storage::StoreResult<>() : storage::StoreError{.message = done.error().message()};
+}
+
 // Puts partitions into the log directories in turn.
 class RestoredDirectories {
  public:
-  RestoredDirectories(storage::Disk& disk, const std::vector<std::string>& log_dirs)
-      : disk_(disk), log_dirs_(log_dirs) {}
+  RestoredDirectories(const TieredStore& store, const ClusterBackup& backup, storage::Disk& disk,
+                      const std::vector<std::string>& log_dirs)
+      : store_(store), backup_(backup), disk_(disk), log_dirs_(log_dirs) {}
 
-  Result<> write(const storage::RemotePartition& name, RestoredFiles log) {
-    const std::string& log_dir = log_dirs_[count_++ % log_dirs_.size()];
-    const std::string directory = log_dir + "/" + storage::partition_directory_name(name.topic, name.partition);
-    checkpoints_[{log_dir, storage::kLogStartCheckpoint}][{name.topic, name.partition}] = log.start_offset;
-    checkpoints_[{log_dir, storage::kReplicationCheckpoint}][{name.topic, name.partition}] = log.end_offset;
-    log.segment();
-    log.add_text(storage::kLeaderEpochFile, log.epochs.format());
-    log.add_text(storage::kPartitionMetadataFile, storage::format_partition_metadata(name.topic_id));
-    auto done = disk_.create_directory(directory).get();
-    for (auto& [file, bytes] : log.files) {
-      if (done)
-        done = storage::write_atomically(disk_, fmt::format("{}/{}", directory, file), std::move(bytes),
-                                         storage::NameDurability::with_directory)
-                   .run_inline();
+  storage::StoreResult<> write(const storage::RemotePartition& name, RestoredFiles log) {
+    const auto begun = begin(name);
+    return as_store_result(begun ? finish(name, log) : begun);
+  }
+
+  // A system topic begins again with the offset and the leader epoch 0.
+  storage::StoreResult<> write_pieces(const storage::RemotePartition& name, const RestoredPartition& partition) {
+    const bool is_system = find_system_topic(name.topic) != nullptr;
+    RestoredFiles log{partition.start_offset, partition.start_offset};
+    if (!encrypted_tenant_of(name.topic).empty()) log.add_text(storage::kEncryptionMetadataFile, "");
+    const auto add = [&](ByteView bytes, Offset end) -> Result<> {
+      const auto batch = wire::BatchView::parse(bytes);
+      if (end <= log.start_offset || (is_system && !batch)) return ok();
+      // The log start may lie inside the first batch.
+      if (log.end_offset == log.start_offset && !is_system)
+        log.base_offset = batch ? std::min(log.base_offset, batch->base_offset()) : Offset{0};
+      const Offset last_segment = log.base_offset;
+      if (is_system) log.append(OwnedBytes(bytes.begin(), bytes.end()), Epoch{0});
+      if (!is_system) log.add_stored(bytes, end);
+      return last_segment == log.base_offset
+                 ? ok()
+                 : write_file(log, storage::offset_file_name(last_segment, storage::kLogSuffix));
+    };
+    auto done = as_store_result(begin(name));
+    if (done) done = visit_chain(store_, backup_, *partition.chain, add);
+    if (!done) return done;
+    if (!is_system && log.end_offset < partition.end_offset) {  // The cleaner has removed the last batches.
+      log.segment();
+      log.base_offset = log.end_offset = partition.end_offset;
     }
-    return done ? disk_.sync_directory(directory).get() : done;
+    for (const auto& [id, epoch] : std::exchange(log.open_transactions, {}))
+      log.abort(id, epoch, 0, partition.next_epoch);
+    return as_store_result(finish(name, log));
   }
 
   Result<> write_checkpoints() {
@@ -102,9 +142,36 @@ class RestoredDirectories {
   }
 
  private:
+  Result<> begin(const storage::RemotePartition& name) {
+    log_dir_ = log_dirs_[count_++ % log_dirs_.size()];
+    directory_ = log_dir_ + "/" + storage::partition_directory_name(name.topic, name.partition);
+    return disk_.create_directory(directory_).get();
+  }
+
+  Result<> write_file(RestoredFiles& log, const std::string& file) {
+    const std::string path = fmt::format("{}/{}", directory_, file);
+    OwnedBytes bytes = std::move(log.files.extract(file).mapped());
+    return storage::write_atomically(disk_, path, std::move(bytes), storage::NameDurability::with_directory)
+        .run_inline();
+  }
+
+  Result<> finish(const storage::RemotePartition& name, RestoredFiles& log) {
+    checkpoints_[{log_dir_, storage::kLogStartCheckpoint}][{name.topic, name.partition}] = log.start_offset;
+    checkpoints_[{log_dir_, storage::kReplicationCheckpoint}][{name.topic, name.partition}] = log.end_offset;
+    log.segment();
+    log.add_text(storage::kLeaderEpochFile, log.epochs.format());
+    log.add_text(storage::kPartitionMetadataFile, storage::format_partition_metadata(name.topic_id));
+    Result<> done = ok();
+    while (done && !log.files.empty()) done = write_file(log, log.files.begin()->first);
+    return done ? disk_.sync_directory(directory_).get() : done;
+  }
+
+  const TieredStore& store_;
+  const ClusterBackup& backup_;
   storage::Disk& disk_;
   const std::vector<std::string>& log_dirs_;
   std::size_t count_ = 0;
+  std::string log_dir_, directory_;  // Of the partition that is being written.
   std::map<std::pair<std::string, std::string_view>, storage::OffsetCheckpoint> checkpoints_;
 };
 
@@ -120,21 +187,24 @@ OwnedBytes batch_of_states(storage::RemoteRecord record, const std::vector<stora
   return *builder.build();
 }
 
-Result<> write_restored_logs(storage::Disk& disk, const std::vector<std::string>& log_dirs, const RestorePlan& plan,
-                             const RestoreLayout& layout, const TieredProgress& progress) {
-  RestoredDirectories directories(disk, log_dirs);
+storage::StoreResult<> write_restored_logs(const TieredStore& store, storage::Disk& disk,
+                                           const std::vector<std::string>& log_dirs, const RestorePlan& plan,
+                                           const RestoreLayout& layout, const TieredProgress& progress) {
+  RestoredDirectories directories(store, plan.backup, disk, log_dirs);
   std::map<PartitionId, RestoredFiles> metadata;
   for (const auto& [topic_name, topic] : plan.topics) {
     for (std::int32_t index = 0; const RestoredPartition& partition : topic.partitions) {
       const storage::RemotePartition name{topic_name, topic.id, PartitionId{index++}};
       progress("Writing " + storage::partition_directory_name(name.topic, name.partition));
-      if (auto done = directories.write(name, files_of_partition(partition)); !done) return done;
+      auto done = partition.chain ? directories.write_pieces(name, partition)
+                                  : directories.write(name, files_of_partition(partition));
+      if (!done) return done;
       RestoredFiles& log =
           metadata[storage::metadata_partition_of(topic.id, name.partition, layout.metadata_partition_count)];
       for (const storage::RemoteSegment& segment : partition.segments)
-        log.append(
-            batch_of_states({name, segment}, {storage::RemoteState::copy_started, storage::RemoteState::copy_finished}),
-            Epoch{0});
+        log.append(batch_of_states({{topic.name_in_store, topic.id, name.partition}, segment},
+                                   {storage::RemoteState::copy_started, storage::RemoteState::copy_finished}),
+                   Epoch{0});
     }
   }
   for (PartitionId index{0}; index.value < layout.metadata_partition_count; ++index.value) {
@@ -145,10 +215,13 @@ Result<> write_restored_logs(storage::Disk& disk, const std::vector<std::string>
     return directories.write({topic, layout.id_of(topic), PartitionId{index}}, files_of_entries(entries));
   };
   const auto& offsets = plan.backup.offsets;
-  auto done = plan.backup.tenants.empty() ? ok() : write_entries("__muir_tenants", 0, plan.backup.tenants);
+  auto done =
+      plan.backup.tenants.empty() ? storage::StoreResult<>() : write_entries("__muir_tenants", 0, plan.backup.tenants);
+  if (done && plan.usage.chain)
+    done = directories.write_pieces({"__muir_usage", layout.id_of("__muir_usage"), PartitionId{0}}, plan.usage);
   for (std::int32_t i = 0; done && i < plan.offsets_partitions; ++i)
     done = write_entries("__consumer_offsets", i, offsets.contains(i) ? offsets.at(i) : StateEntries());
-  return done ? directories.write_checkpoints() : done;
+  return done ? as_store_result(directories.write_checkpoints()) : done;
 }
 
 }  // namespace muir::server

@@ -14,7 +14,8 @@ OwnedBytes batch_of_states(storage::RemoteRecord record, const std::vector<stora
 
 // Writes a directory for each restored partition and for those of the system topics, durably.  The broker builds
 // the indexes at its start.  Blocks.
-Result<> write_restored_logs(storage::Disk& disk, const std::vector<std::string>& log_dirs, const RestorePlan& plan,
-                             const RestoreLayout& layout, const TieredProgress& progress);
+storage::StoreResult<> write_restored_logs(const TieredStore& store, storage::Disk& disk,
+                                           const std::vector<std::string>& log_dirs, const RestorePlan& plan,
+                                           const RestoreLayout& layout, const TieredProgress& progress);
 
 }  // namespace muir::server

@@ -5,7 +5,11 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
+#include "server/broker/tenants/carried_usage.h"
+#include "server/broker/tenants/usage_reading.h"
+#include "server/cli/tiered/restored_pieces.h"
 #include "server/coordinator/group/group_record.h"
+#include "server/metadata/state/state_catalog.h"
 #include "server/metadata/state/system_topics.h"
 
 namespace muir::server {
@@ -35,6 +39,47 @@ storage::StoreResult<ClusterBackup> backup_among(std::vector<ClusterBackup> all,
   const auto is_newer = [&](const auto& upload) { return upload.second > all.front().summary.number("time.ms"); };
   if (all.size() == 1 && std::ranges::all_of(last_uploads, is_newer)) return std::move(all.front());
   return ClusterBackup{.lineage = Uuid::random().to_string()};
+}
+
+// A standby has the topic ids of its source.  But a lineage that had ended before the first own upload is this
+// cluster's own past: __remote_log_metadata was lost and created again.
+void remove_segments_of_neighbours(const std::vector<ClusterBackup>& all, const std::string& lineage,
+                                   StoreInventory& inventory) {
+  std::int64_t first_upload_ms = INT64_MAX;
+  for (const auto& [stem, listed] : inventory)
+    if (listed.lineage == lineage && listed.segment)
+      first_upload_ms = std::min(first_upload_ms, listed.segment->event_timestamp_ms);
+  for (const ClusterBackup& other : all)
+    if (other.lineage != lineage && other.summary.number("time.ms") > first_upload_ms)
+      std::erase_if(inventory, [&other](const auto& entry) { return entry.second.lineage == other.lineage; });
+}
+
+// The figures of the moment belong to the old brokers.
+void fit_usage(ClusterBackup& backup) {
+  if (backup.tenants.empty()) return;
+  for (auto& [key, value] : backup.tenants) {
+    if (const auto parts = TenantKey::parse(key); !parts || parts->kind != TenantKey::kUsage) continue;
+    const UsageFigures reported = UsageFigures::parse(value);
+    UsageFigures totals = reported.totals_above({});
+    totals.cluster_id = reported.cluster_id;
+    value = totals.to_string();
+  }
+  const std::int64_t complete_ms = backup.summary.number("time.ms") - backup.summary.number("interval.ms");
+  const TenantRecord gap = usage_gap_record(complete_ms, system_clock().wall_ms());
+  backup.tenants.emplace_back(gap.key, *gap.value);
+}
+
+// Earlier releases have not uploaded the names, so it may have had any of the kinds.
+void note_lost_kinds(RestorePlan& plan) {
+  std::vector<std::string> names;
+  for (const auto& [key, value] : plan.backup.summary)
+    if (key == "lost") names.push_back(value);
+  for (const StateRow& row : state_catalog())
+    if (plan.backup.summary.text("names.losses").empty() &&
+        (row.restore == OnRestore::lost || row.kind == StateKind::compacted_records || row.kind == StateKind::schemas ||
+         row.kind == StateKind::protections || row.kind == StateKind::usage))
+      names.emplace_back(row.name);
+  if (!names.empty()) plan.notes.push_back(fmt::format("Not restored: {}.", fmt::join(names, "; ")));
 }
 
 // Returns how many offsets the old log had beyond those in the store.
@@ -90,25 +135,24 @@ void fit_offsets(RestorePlan& plan) {
 
 }  // namespace
 
-storage::StoreResult<> choose_backup(const TieredStore& store, const RestoreChoice& choice, StoreInventory& inventory,
-                                     RestorePlan& plan) {
-  const auto all = ClusterBackup::find_all(store);
-  if (!all) return all.error();
+storage::StoreResult<> choose_backup(const TieredStore& store, const std::vector<ClusterBackup>& all,
+                                     const RestoreChoice& choice, StoreInventory& inventory, RestorePlan& plan) {
   std::map<Uuid, std::int64_t> last_uploads;
   for (const auto& [stem, listed] : inventory) {
     if (!listed.segment) continue;
     std::int64_t& last = last_uploads[listed.name.partition.topic_id];
     last = std::max(last, listed.segment->event_timestamp_ms);
   }
-  auto chosen = backup_among(*all, choice.lineage, last_uploads);
+  auto chosen = backup_among(all, choice.lineage, last_uploads);
   if (!chosen) return chosen.error();
   plan.backup = std::move(*chosen);
+  remove_segments_of_neighbours(all, plan.backup.lineage, inventory);
   std::map<Uuid, std::string> left_out;
   std::erase_if(inventory, [&](const auto& entry) {
     const storage::RemotePartition& name = entry.second.name.partition;
     const auto has_topic = [&](const ClusterBackup& one) { return one.topics.contains(name.topic_id); };
     if (has_topic(plan.backup) || std::ranges::count(choice.topics, name.topic_id.to_string()) > 0) return false;
-    if (std::ranges::none_of(*all, has_topic) && last_uploads[name.topic_id] >= plan.backup.summary.number("time.ms"))
+    if (std::ranges::none_of(all, has_topic) && last_uploads[name.topic_id] >= plan.backup.summary.number("time.ms"))
       return false;
     left_out[name.topic_id] = name.topic;
     return true;
@@ -118,7 +162,7 @@ storage::StoreResult<> choose_backup(const TieredStore& store, const RestoreChoi
                                      name, id.to_string()));
   auto loaded = plan.backup.load_details(store, choice.secrets_key_file);
   plan.losses = plan.backup.losses;
-  for (const ClusterBackup& other : *all)  // Without its list of topics, it may be the one that is meant.
+  for (const ClusterBackup& other : all)  // Without its list of topics, it may be the one that is meant.
     if (choice.lineage.empty() && other.summary.empty() && other.lineage != plan.backup.lineage)
       plan.losses.insert(plan.losses.end(), other.losses.begin(), other.losses.end());
   return loaded;
@@ -135,12 +179,14 @@ void add_backup_to_plan(const RestoreChoice& choice, RestorePlan& plan) {
   }
   for (const auto& [id, old] : backup.topics) {
     if (old.name == "__consumer_offsets") plan.offsets_partitions = old.partitions;
+    if (old.name == kUsageTopic) choose_chain({old.name, id, PartitionId{0}}, plan.usage, plan);
     if (find_system_topic(old.name) != nullptr || !is_selected_topic(choice.topics, {old.name, id})) continue;
     RestoredTopic& topic = plan.topics.try_emplace(old.name, RestoredTopic{id}).first->second;
     if (topic.id != id) continue;
     topic.partitions.resize(std::max(topic.partitions.size(), static_cast<std::size_t>(old.partitions)));
     std::int64_t lost = 0;
     for (std::int32_t index = 0; RestoredPartition & partition : topic.partitions) {
+      if (!topic.has_segments) choose_chain({old.name, id, PartitionId{index}}, partition, plan);
       lost += fit_to_old_log(partition, backup.logs[{id, PartitionId{index++}}]);
       partition.next_epoch = std::max(partition.next_epoch, old.epoch);
     }
@@ -157,9 +203,10 @@ void add_backup_to_plan(const RestoreChoice& choice, RestorePlan& plan) {
   if (backup.summary.text("secrets") == "no key" && backup.tenants.empty() && backup.image.scram.all().size() == 0)
     plan.notes.emplace_back(
         "Not restored: users and tenants, because the old cluster had no muir.tiered.secrets.key.file.");
-  plan.notes.emplace_back(
-      "Not restored: dynamic settings of brokers, transactions, share groups, delegation tokens, links, and the usage "
-      "of tenants.");
+  if (!backup.chains.empty())
+    plan.notes.emplace_back("Each partition ends at its last upload, so a transaction may be complete in only some.");
+  fit_usage(backup);
+  note_lost_kinds(plan);
 }
 
 }  // namespace muir::server

@@ -6,11 +6,14 @@
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
+#include "server/cli/tiered/cluster_backup.h"
 #include "server/cli/tiered/restore_layout.h"
 #include "server/cli/tiered/store_inventory.h"
 #include "server/client/admin/json_values.h"
+#include "server/client/links/link_client.h"
 #include "server/client/tiering/remote_metadata_reader.h"
 #include "server/metadata/state/link_resources.h"
+#include "server/metadata/state/state_catalog.h"
 #include "storage/disk/memory_file.h"
 #include "storage/objects/segment_manifest.h"
 #include "storage/tiering/remote_segments.h"
@@ -61,6 +64,9 @@ class StoreCheck {
     found_.claim = *claim;
     const auto before = operations::read_layout(cluster_, std::nullopt);
     if (!before) return before.error();
+    selected_ = options_.topics;
+    for (const auto& [name, topic] : before->topics)
+      if (std::ranges::count(options_.topics, name) > 0) selected_.push_back(topic.id.to_string());
     if (found_.claim) local_starts_ = read_offsets(*before, operations::kEarliestLocalTimestamp);
     if (const auto read = read_metadata([this](const auto& record) { return apply(record); }); !read)
       return read.error();
@@ -73,7 +79,7 @@ class StoreCheck {
     if (!again) return again.error();
     const auto layout = operations::read_layout(cluster_, std::nullopt);
     if (!layout) return layout.error();
-    for (const auto& [name, topic] : layout->topics) topic_ids_.insert(topic.id);
+    for (const auto& [name, topic] : layout->topics) names_[topic.id] = name;
     for (const std::string& topic : options_.topics) {
       const auto is_of_topic = [&](const auto& entry) {
         return is_selected_topic({topic}, entry.second.name.partition);
@@ -85,6 +91,7 @@ class StoreCheck {
     ends_ = read_offsets(*layout, operations::kLatestTimestamp);
     rolled_back_ = find_rolled_back_segments(inventory_);
     judge_segments();
+    add_losses();
     return std::move(found_);
   }
 
@@ -102,8 +109,7 @@ class StoreCheck {
     std::vector<operations::PartitionKey> keys;
     for (const auto& [name, topic] : layout.topics)
       for (const auto& [index, partition] : topic.partitions)
-        if (is_selected_topic(options_.topics, {name, topic.id}) && !partition.is_offline())
-          keys.emplace_back(name, index);
+        if (is_selected_topic(selected_, {name, topic.id}) && !partition.is_offline()) keys.emplace_back(name, index);
     return operations::read_offsets(cluster_, layout, keys, timestamp);
   }
 
@@ -120,7 +126,7 @@ class StoreCheck {
   }
 
   bool apply(const storage::RemoteRecord& record) {
-    if (!is_selected_topic(options_.topics, record.partition)) return true;
+    if (!is_selected_topic(selected_, record.partition)) return true;
     KnownPartition& known = partitions_[{record.partition.topic_id, record.partition.partition}];
     known.partition = record.partition;
     known.segments.apply(record.segment);
@@ -160,6 +166,11 @@ class StoreCheck {
 
   storage::StoreResult<> read_store() {
     if (auto read = read_owner_and_state(); !read) return read;
+    const auto backups = ClusterBackup::find_all(store_);
+    if (!backups) return backups.error();
+    for (const ClusterBackup& other : *backups)
+      for (const auto& [id, topic] : other.topics)
+        if (found_.claim && other.lineage != found_.claim->lineage) shared_topics_.insert(id);
     const TieredProgress progress = [this](std::string_view text) { cluster_.report_progress(text); };
     std::set<std::string> prefixes{store_.key_prefix};
     for (const auto& [key, known] : partitions_) {
@@ -171,7 +182,7 @@ class StoreCheck {
     }
     // Under a shorter prefix, the rest of a longer one looks like a part of the topic's name.
     for (auto prefix = prefixes.rbegin(); prefix != prefixes.rend(); ++prefix) {
-      auto inventory = take_inventory(*store_.objects, *prefix, options_.topics, progress);
+      auto inventory = take_inventory(*store_.objects, *prefix, selected_, progress);
       if (!inventory) return inventory.error();
       inventory_.merge(*inventory);
     }
@@ -205,14 +216,40 @@ class StoreCheck {
             {"problem", json_text(problem)}};
   }
 
+  operations::PartitionKey key_of(const storage::RemotePartition& partition) const {
+    const auto name = names_.find(partition.topic_id);
+    return {name == names_.end() ? partition.topic : name->second, partition.partition.value};
+  }
+
+  // Returns whether the log has offsets in this segment that are neither on the leader nor in a listed one.
+  bool is_needed(const ListedSegment& listed) {
+    if (!listed.segment || !names_.contains(listed.name.partition.topic_id)) return false;
+    const operations::PartitionKey key = key_of(listed.name.partition);
+    Offset first = std::max(listed.segment->start_offset, Offset{starts_.of(key)});
+    for (const auto& [start, end] : listed_ranges_[key])
+      if (start <= first) first = std::max(first, end);
+    return first <= listed.segment->last_offset && first.value < local_starts_.of(key);
+  }
+
+  // A standby has the topic ids of its source.
+  bool is_of_neighbour(const ListedSegment& listed) {
+    const bool may_be = listed.lineage.empty() ? shared_topics_.contains(listed.name.partition.topic_id)
+                                               : found_.claim && listed.lineage != found_.claim->lineage;
+    return may_be && !deleted_.contains(listed.name.id) && !is_needed(listed);
+  }
+
   // Its objects are orphaned only if they are this cluster's, and no reader can need them.
   void judge_unused(const std::string& stem, const ListedSegment& listed) {
     const storage::RemotePartition& partition = listed.name.partition;
-    const bool has_topic = topic_ids_.contains(partition.topic_id);
-    const Offset start{starts_.of({partition.topic, partition.partition.value})};
+    const bool has_topic = names_.contains(partition.topic_id);
+    const Offset start{starts_.of(key_of(partition))};
     if (found_.verdict.has_other_owner || (!has_topic && !recorded_topics_.contains(partition.topic_id))) {
       ++foreign_count_;
       if (has_topic && listed.segment && start <= listed.segment->last_offset) ++found_.newer_count;
+      return;
+    }
+    if (!known_.contains(stem) && is_of_neighbour(listed)) {
+      ++foreign_count_;
       return;
     }
     const bool has_manifest = listed.sizes.contains(storage::kManifestObjectSuffix);
@@ -223,7 +260,7 @@ class StoreCheck {
       record.segment.custom_metadata =
           storage::CustomMetadata{.is_encrypted_at_rest = listed.is_encrypted_at_rest}.encode();
       if (start <= record.segment.last_offset) {
-        const Offset end{ends_.of({partition.topic, partition.partition.value})};
+        const Offset end{ends_.of(key_of(partition))};
         std::string problem = listed.problem;
         if (listed.segment && (rolled_back_.contains(listed.name.id) || end <= record.segment.last_offset))
           problem = end.value < 0 ? "the metadata lacks it, and its partition has no leader" : kRolledBack;
@@ -244,14 +281,9 @@ class StoreCheck {
 
   // Adds the offsets that are neither on the leader nor in any segment.
   void add_gaps(json::array& missing) const {
-    std::map<operations::PartitionKey, std::multimap<Offset, Offset>> ranges;
-    const auto add = [&](const storage::RemotePartition& name, const storage::RemoteSegment& segment) {
-      if (topic_ids_.contains(name.topic_id))
-        ranges[{name.topic, name.partition.value}].emplace(segment.start_offset, segment.end_offset());
-    };
-    for (const auto& [stem, known] : known_)
-      if (known.segment->state == storage::RemoteState::copy_finished) add(*known.partition, *known.segment);
-    for (const storage::RemoteRecord& record : found_.unlisted) add(record.partition, record.segment);
+    auto ranges = listed_ranges_;
+    for (const auto& [partition, segment] : found_.unlisted)
+      ranges[key_of(partition)].emplace(segment.start_offset, segment.end_offset());
     for (const auto& [key, local_start] : local_starts_.offsets) {
       ranges[key].emplace(Offset{local_start}, Offset{INT64_MAX});
       Offset covered{starts_.of(key)};
@@ -264,14 +296,23 @@ class StoreCheck {
     }
   }
 
+  // A broker of an earlier release does not tell them.
+  void add_losses() {
+    const auto losses = operations::LinkClient(cluster_).losses();
+    found_.report["not_restored"] = to_link_json(losses ? losses->lost.by_restore : std::vector<std::string>());
+  }
+
   void judge_segments() {
+    for (const auto& [stem, known] : known_)
+      if (known.segment->state == storage::RemoteState::copy_finished && names_.contains(known.partition->topic_id))
+        listed_ranges_[key_of(*known.partition)].emplace(known.segment->start_offset, known.segment->end_offset());
     json::array missing;
     std::int64_t count = 0, unreadable = 0, encrypted = 0;
     for (const auto& [stem, listed] : inventory_) {
       const auto known = known_.find(stem);
       const storage::RemoteSegment* const segment = known == known_.end() ? nullptr : known->second.segment;
       if (changed_.contains(segment != nullptr ? segment->id : listed.name.id)) continue;
-      if (segment == nullptr || !topic_ids_.contains(listed.name.partition.topic_id)) {
+      if (segment == nullptr || !names_.contains(listed.name.partition.topic_id)) {
         judge_unused(stem, listed);
       } else if (segment->state == storage::RemoteState::copy_finished) {
         ++count;
@@ -314,7 +355,10 @@ class StoreCheck {
   std::map<std::string, KnownSegment> known_;  // Has the keys of the inventory.
   StoreInventory inventory_;
   std::set<Uuid> changed_;
-  std::set<Uuid> topic_ids_;
+  std::vector<std::string> selected_;
+  std::map<Uuid, std::string> names_;  // An undelete can have changed them.
+  std::set<Uuid> shared_topics_;       // Another cluster in the store has these ids too.
+  std::map<operations::PartitionKey, std::multimap<Offset, Offset>> listed_ranges_;
   std::set<Uuid> recorded_topics_;
   std::set<Uuid> deleted_, rolled_back_;
   operations::PartitionOffsets starts_, ends_;

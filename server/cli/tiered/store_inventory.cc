@@ -37,6 +37,7 @@ storage::StoreResult<> read_listed_manifest(storage::ObjectStore& objects, const
   }
   listed.original_bytes = manifest->chunks.file_bytes;
   listed.is_encrypted_at_rest = manifest->is_encrypted_at_rest;
+  listed.lineage = manifest->lineage;
   if (!manifest->record) return {};
   const auto& [partition, segment] = *manifest->record;
   if (partition != listed.name.partition || segment.id != listed.name.id ||

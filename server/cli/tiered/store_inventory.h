@@ -27,6 +27,7 @@ struct ListedSegment {
   bool is_archived = false;
   std::string unverified;  // Why its records could not be checked.
   bool is_encrypted_at_rest = false;
+  std::string lineage;  // Empty if the manifest has none.
   std::string problem;  // Empty if all three objects exist and have the sizes that the manifest states.
 };
 

@@ -66,6 +66,8 @@ void show_store_findings(const boost::json::value& result, Report& report) {
         "The records of {} segments are not verified. That needs --read-records and their keys.", cell_text(count)));
   if (const auto& count = result.at("foreign_count"); count != 0)
     report.add_sentence(fmt::format("{} further segments do not belong to this cluster.", cell_text(count)));
+  for (const boost::json::value& name : result.at("not_restored").as_array())
+    report.add_sentence(fmt::format("A restore would not bring back {}.", cell_text(name)));
 }
 
 void show_store_result(const boost::json::value& result, Report& report) {

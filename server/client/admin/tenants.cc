@@ -3,12 +3,14 @@
 #include <charconv>
 #include <limits>
 
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include "server/client/admin/json_values.h"
 #include "server/client/admin/time_argument.h"
 #include "server/config/files/config_text.h"
 #include "server/config/tenant_resource.h"
+#include "wire/base/java_integer.h"
 #include "wire/schema/describe_configs_request.h"
 #include "wire/schema/describe_configs_response.h"
 
@@ -115,6 +117,17 @@ ClientResult<json::object> usage_in_period(TenantClient& client, const UsageSele
     if (key.find('/') != std::string::npos) tenants.push_back(used_by_tenant(key, figures));
   if (selection.from && tenant_figure(keys["from"]) != *from)
     warnings.emplace_back("The history begins later than the period, so earlier usage is missing.");
+  if (const std::string& gap = keys["gap"]; !gap.empty()) {
+    const auto text_of = [](const std::string& time_ms) {
+      constexpr std::int64_t kSecondsMax = std::int64_t{1} << 36;
+      return fmt::format("{:%FT%TZ}",
+                         fmt::gmtime(std::clamp<std::int64_t>(
+                             parse_java_integer<std::int64_t>(time_ms).value_or(0) / 1000, 0, kSecondsMax)));
+    };
+    warnings.emplace_back(fmt::format(
+        "Usage between {} and {} may be missing, or count later. Another cluster has served the tenants then.",
+        text_of(gap.substr(0, gap.find(' '))), text_of(gap.substr(gap.find(' ') + 1))));
+  }
   if (selection.tenant && tenants.empty())
     warnings.emplace_back("The history has no tenant of this name in the period.");
   return json::object{{"from", tenant_figure(keys["from"])},

@@ -103,6 +103,7 @@ class Examination {
     add_tenants(cluster);
     add_links(cluster);
     auto clock_errors = read_clock_errors(cluster, state_);
+    if (!clock_errors.empty()) add_losses(cluster);
     for (const auto& [id, address] : state_.layout.brokers) {
       const bool is_muir = clock_errors.contains(id);
       add_broker(cluster, id, clock_errors[id]);
@@ -209,6 +210,13 @@ class Examination {
                            .lag_seconds = is_promoted_in(link.phase) ? 0 : link.lag.ms / 1000,
                            .late_records = link.late_records});
     }
+  }
+
+  // A tenant, and a broker of an earlier release, do not get or know the call.
+  void add_losses(ClusterConnection& cluster) {
+    auto losses = operations::LinkClient(cluster).losses();
+    if (losses) facts_.lost_by_restore = std::move(losses->lost.by_restore);
+    if (losses && losses->has_standby) facts_.lost_by_failover = std::move(losses->lost.by_standby);
   }
 
   // Returns no settings if they cannot be read.  The error is then the last of `errors_`.

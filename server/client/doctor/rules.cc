@@ -163,6 +163,14 @@ constexpr Rule kClusterRules[] = {
      [](Of, In c) { return when(c.unbalanced_bytes > 0, fmt::format("bytes to move: {}", c.unbalanced_bytes)); },
      "Some brokers hold much more than others, and their disks will be full first.",
      "Look at muir cluster balance --dry-run."},
+    {"not-in-store", advice,
+     [](Of, In c) { return when(!c.lost_by_restore.empty(), fmt::to_string(fmt::join(c.lost_by_restore, "; "))); },
+     "A restore from the tiered store would not bring these back.",
+     "See docs/reference/state.md. Users, tenants and compacted topics need muir.tiered.secrets.key.file."},
+    {"not-on-standby", advice,
+     [](Of, In c) { return when(!c.lost_by_failover.empty(), fmt::to_string(fmt::join(c.lost_by_failover, "; "))); },
+     "The standby does not copy these, so a failover would lose them.",
+     "See docs/reference/state.md."},
 };
 
 constexpr Rule kBrokerRules[] = {

@@ -33,9 +33,11 @@ struct ClusterFacts {
   bool has_reassignments = false;
   bool has_offsets_topic = false;
   bool has_transactions_topic = false;
-  std::int64_t unbalanced_bytes = 0;  // What the balancer would copy.
-  Settings broker;                    // Those of one broker, for the limits that clients have to keep.
-  std::set<std::string> retentions;   // The result of retention_of() for each broker.
+  std::int64_t unbalanced_bytes = 0;         // What the balancer would copy.
+  Settings broker;                           // Those of one broker, for the limits that clients have to keep.
+  std::set<std::string> retentions;          // The result of retention_of() for each broker.
+  std::vector<std::string> lost_by_restore;  // The names of kinds of state.
+  std::vector<std::string> lost_by_failover;
 };
 
 // Describes the default retention of a broker.  Equal retentions have equal texts.

@@ -95,7 +95,9 @@ TEST(DoctorRules, FindEachFaultOfACluster) {
                                {"single-controller", {set(&ClusterFacts::voter_count, 1)}},
                                {"even-voters", {set(&ClusterFacts::voter_count, 4)}},
                                {"partial-racks", {set(&ClusterFacts::brokers_without_rack, 1)}},
-                               {"unbalanced", {set(&ClusterFacts::unbalanced_bytes, 1)}}});
+                               {"unbalanced", {set(&ClusterFacts::unbalanced_bytes, 1)}},
+                               {"not-in-store", {set(&ClusterFacts::lost_by_restore, {"links"})}},
+                               {"not-on-standby", {set(&ClusterFacts::lost_by_failover, {"delegation tokens"})}}});
 }
 
 TEST(DoctorRules, FindEachFaultOfABroker) {

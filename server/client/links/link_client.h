@@ -8,6 +8,7 @@
 #include "server/metadata/calls/link_call.h"
 #include "server/metadata/calls/link_json.h"
 #include "server/metadata/links/link_messages.h"
+#include "server/metadata/links/state_calls.h"
 
 namespace muir::server::operations {
 
@@ -33,6 +34,7 @@ class LinkClient {
 
   OperationResult<LinkStatus> status(const std::string& link);
   OperationResult<std::vector<LinkStatus>> list();
+  OperationResult<AnnouncedLosses> losses() { return call_for<AnnouncedLosses>({"", std::string(kLossesVerb), {}}); }
   OperationResult<PromotionReport> report(const std::string& link);
 
   // Makes a call that changes a link, and returns the status after it.

@@ -68,7 +68,8 @@ LinkResult<LinkCall> read_link_request(const wire::IncrementalAlterConfigsReques
   if (!verb) return LinkError{"The request is not about a link.", true};
   const auto& resource = request.resources.front();
   const PrivateCall known = find_link_call(*verb);
-  if (known.kind != PrivateCall::Kind::list && known.kind != PrivateCall::Kind::salt) {
+  if (known.kind != PrivateCall::Kind::list && known.kind != PrivateCall::Kind::salt &&
+      known.kind != PrivateCall::Kind::state) {
     if (auto named = check_link_name(resource.resource_name); !named) return named.error();
   }
   const bool is_small = known.operation == auth::Operation::DESCRIBE_CONFIGS || known.kind == PrivateCall::Kind::undo;

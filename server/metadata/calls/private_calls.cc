@@ -20,6 +20,8 @@ PrivateCall find_private_call(PrivateCall::Carrier carrier, std::string_view key
       {alter_link, "list", Kind::list, DESCRIBE_CONFIGS},
       {alter_link, "status", Kind::status, DESCRIBE_CONFIGS},
       {alter_link, "report", Kind::report, DESCRIBE_CONFIGS},
+      {alter_link, "state", Kind::state, DESCRIBE_CONFIGS},
+      {alter_link, "losses", Kind::state, DESCRIBE_CONFIGS},
       {alter_link, "create", Kind::setup, ALTER, kLogged},
       {alter_link, "check", Kind::setup, ALTER, kLogged},
       {alter_link, "reverse", Kind::setup, ALTER, kLogged},

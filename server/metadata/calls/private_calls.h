@@ -27,6 +27,7 @@ struct PrivateCall {
     deletion,
     poll,
     salt,
+    state,
     survey,
     import_step,
     driver,

@@ -115,10 +115,11 @@ struct DeletionChange {
   bool is_of_tenant = false;
   std::int32_t broker = -1;  // It reports the defaults of its file: see server/metadata/state/retention.h.
   std::map<std::string, std::string> file_defaults;
+  std::string removed_prefix;  // That of a deleted tenant: see resources_left_of().
 };
 BOOST_DESCRIBE_STRUCT(DeletionChange, (),
                       (user, losing_records, purged, returns, prepared_ms, ended, producer_id, is_commit, protections,
-                       is_of_tenant, broker, file_defaults))
+                       is_of_tenant, broker, file_defaults, removed_prefix))
 
 struct DeletionOutcome {
   std::int64_t metadata_end = 0;

@@ -67,12 +67,14 @@ struct LinkChange {
   std::vector<Uuid> closed_topics;            // At the source of a switch.
   std::vector<Uuid> reopened_topics;
   std::vector<Uuid> truncated_copies;  // They have no records of the drill any more, and may be compacted again.
+  // Sets or removes settings of resources whose kind follows a standby, by their names.
+  std::map<std::string, std::map<std::string, std::optional<std::string>>> state;
 };
 BOOST_DESCRIBE_STRUCT(LinkChange, (),
                       (link, if_version, if_phase_version, phase, generation, settings, source_cluster_id, prefix,
                        source_prefix, proxies, notes, copies, deleted_copies, released_copies, epochs,
                        producer_id_floor, producer_id_salt, mirrored, salts, returned_copies, closed_topics,
-                       reopened_topics, truncated_copies))
+                       reopened_topics, truncated_copies, state))
 
 struct LinkChangeOutcome {
   bool is_made = false;           // False if a condition has failed.

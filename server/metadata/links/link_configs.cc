@@ -6,14 +6,12 @@
 
 #include "server/config/files/config_text.h"
 #include "server/metadata/image/metadata_image.h"
+#include "server/metadata/state/state_catalog.h"
 #include "wire/base/java_integer.h"
 #include "wire/base/text.h"
 
 namespace muir::server {
 namespace {
-
-constexpr std::string_view kLinkMark = "@link:", kCopyMark = "@copy:";
-constexpr std::string_view kDrillMark = "@drill:", kClosedMark = "@closed:";
 
 // A string of a record has at most 32,767 bytes.  Kafka writes three for each byte that is not UTF-8.
 constexpr std::size_t kPieceBytes = 10'000;
@@ -82,8 +80,8 @@ std::optional<TopicCopy> copy_of_configs(const MetadataImage& image, const Uuid&
 
 ConfigResource link_resource(std::string_view link) { return marked_resource(kLinkMark, link); }
 ConfigResource copy_resource(const Uuid& topic_id) { return marked_resource(kCopyMark, topic_id.to_string()); }
-ConfigResource mirror_resource(std::string_view link) { return marked_resource("@mirror:", link); }
-ConfigResource producer_ids_resource() { return marked_resource("@producer-ids"); }
+ConfigResource mirror_resource(std::string_view link) { return marked_resource(kMirrorMark, link); }
+ConfigResource producer_ids_resource() { return marked_resource(kProducerIdsMark); }
 std::string producer_id_salt_key(std::string_view prefix) { return std::string("salt:").append(prefix); }
 
 const ConfigMap& mirrored_items(const MetadataImage& image, std::string_view link) {
@@ -218,6 +216,15 @@ std::int16_t links_level_of(const LinkRecord& link) {
                                                 "tenants.enable",   "transactional.ids",   "transactional.ids.exclude"};
   const auto is_set = [&link](std::string_view key) { return link.settings.contains(key); };
   return is_in_drill(link) || std::ranges::any_of(kKeysOfLevel2, is_set) ? 2 : 1;
+}
+
+// With a filter it may be a later wave, and the former link's clients still run here.
+bool replaces_former_link(const MetadataImage& image, const LinkRecord& link) {
+  if (link.settings.contains("topics") || link.settings.contains("topics.exclude")) return false;
+  return std::ranges::any_of(all_links(image), [&link](const LinkRecord& other) {
+    return other.name != link.name && is_promoted_in(other.phase) && !is_in_drill(other) &&
+           other.source_cluster_id == link.source_cluster_id && other.prefix == link.prefix;
+  });
 }
 
 LinkResult<> check_links_level(const MetadataImage& image, std::int16_t level) {

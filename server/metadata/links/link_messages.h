@@ -207,10 +207,11 @@ struct PromotionReport {
   bool is_drill = false;
   std::vector<std::string> warnings;  // Copying failures, skipped partitions and undone restrictions.
   std::optional<std::set<std::string>> transactional_ids;  // The imported ones, if no filter selects them.
+  std::vector<std::string> not_copied;                     // The kinds of state that a standby lacks.
 };
 BOOST_DESCRIBE_STRUCT(PromotionReport, (),
                       (is_failover, ends, cut_offsets, transactions, may_lack_state, is_drill, warnings,
-                       transactional_ids))
+                       transactional_ids, not_copied))
 
 // `reverse` returns it.
 struct ReversalPlan {

@@ -79,7 +79,7 @@ bool carries_tenants(const LinkRecord& link);
 std::int16_t links_level_of(const LinkRecord& link);
 // Fails with a final error if a broker has a lower level.
 LinkResult<> check_links_level(const MetadataImage& image, std::int16_t level);
-inline constexpr std::int16_t kLinksLevelMax = 2;
+inline constexpr std::int16_t kLinksLevelOfDrills = 2, kLinksLevelMax = 3;
 
 // The mark of a topic that a link writes.  Clients can only read such a topic.
 struct TopicCopy {
@@ -95,6 +95,9 @@ std::vector<LinkRecord> all_links(const MetadataImage& image);
 bool has_links(const MetadataImage& image);  // In any phase.  Once true, it stays true.
 // Returns the name of a link that is not promoted, and copies into names that begin with `prefix`.
 std::optional<std::string> unfinished_link_into(const MetadataImage& image, std::string_view prefix);
+// Returns whether this cluster was promoted from the same source before, and now copies all its topics again.
+bool replaces_former_link(const MetadataImage& image, const LinkRecord& link);
+
 std::optional<TopicCopy> find_copy(const MetadataImage& image, const Uuid& topic_id);
 std::vector<TopicCopy> copies_of(const MetadataImage& image, std::string_view link);
 

@@ -25,12 +25,14 @@ void CatchUp::begin(const MetadataImage& image) {
       if (is_behind(*partition, broker_)) pending_.emplace_back(id, index);
 }
 
-std::size_t CatchUp::replicas_to_copy(const MetadataImage& image) {
+std::size_t CatchUp::replicas_to_copy(const MetadataImage& image,
+                                      const std::function<bool(std::string_view topic)>& lacks_key) {
   const std::lock_guard lock(mutex_);
   std::size_t count = 0;
   std::erase_if(pending_, [&](const std::pair<Uuid, PartitionId>& key) {
     const PartitionRegistration* const partition = image.topics.find(key.first, key.second);
     if (partition == nullptr || !is_behind(*partition, broker_)) return true;
+    if (lacks_key && lacks_key(image.topics.find(key.first)->name.name)) return false;
     if (can_copy(image, *partition, broker_) || (partition->has_leader() && is_on_replaced_disk(image, *partition)))
       ++count;
     return false;

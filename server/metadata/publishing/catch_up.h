@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <mutex>
 #include <utility>
 #include <vector>
@@ -20,12 +21,13 @@ class CatchUp {
   // `image` is that of the end of the start.
   void begin(const MetadataImage& image);
 
-  // Returns how many replicas the broker has to copy before it is ready.  Those without a leader or in an offline
-  // directory cannot be copied, so they do not count meanwhile.
+  // Returns how many replicas the broker has to copy before it is ready.  Those without a leader, in an offline
+  // directory or without their tenant's key cannot be copied, so they do not count meanwhile.
   //
   // Kubernetes may make a pod unreachable until it is ready, so two brokers must not wait for each other.  The result
   // is therefore 0 while a running broker with a higher id has to copy from this one.
-  std::size_t replicas_to_copy(const MetadataImage& image);
+  std::size_t replicas_to_copy(const MetadataImage& image,
+                               const std::function<bool(std::string_view topic)>& lacks_key = {});
 
  private:
   bool is_on_replaced_disk(const MetadataImage& image, const PartitionRegistration& partition) const;

@@ -7,6 +7,7 @@
 
 #include "server/metadata/image/metadata_changes.h"
 #include "server/metadata/state/protections.h"
+#include "server/metadata/state/state_catalog.h"
 #include "server/metadata/state/system_topics.h"
 #include "wire/base/java_integer.h"
 #include "wire/base/text.h"
@@ -14,7 +15,6 @@
 namespace muir::server {
 namespace {
 
-constexpr std::string_view kDeletedMark = "@deleted:";
 constexpr std::size_t kLayoutBytesMax = 10'000;
 constexpr std::pair<const char*, std::int64_t DeletionNote::*> kNoteNumbers[] = {
     {"time", &DeletionNote::time_ms},
@@ -93,7 +93,7 @@ ConfigResource deletion_resource(const DeletionNote& note) {
 }
 
 ConfigResource deletion_index_resource(const Uuid& id) {
-  return {ConfigResourceType::TOPIC, "@kept:" + id.to_string()};
+  return {ConfigResourceType::TOPIC, std::string(kKeptMark) + id.to_string()};
 }
 
 DynamicConfigs to_configs(const DeletionNote& note) {
@@ -204,7 +204,7 @@ std::set<Uuid> topics_gone_for_good(const MetadataImage& image, const MetadataCh
 }
 
 ConfigResource origin_resource(const Uuid& topic_id) {
-  return {ConfigResourceType::TOPIC, "@origin:" + topic_id.to_string()};
+  return {ConfigResourceType::TOPIC, std::string(kOriginMark) + topic_id.to_string()};
 }
 
 TopicOrigin origin_of(const MetadataImage& image, const Uuid& topic_id) {

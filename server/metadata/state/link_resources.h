@@ -15,11 +15,7 @@ inline constexpr std::string_view kLinkTopicPrefix = "__muir_link.";
 // Returns whether this is the topic in which a link keeps the groups and transactions of its source.
 inline bool is_link_topic(std::string_view topic) { return topic.starts_with(kLinkTopicPrefix); }
 
-// A restored cluster has a resource with this name and key.  DescribeConfigs of __remote_log_metadata with only this
-// key returns its value (docs/internals/formats/cluster-objects.md).
-inline constexpr std::string_view kRestoredMark = "@restored";
-
-// Returns whether the resource holds state of links or of a restore.  No topic can have such a name.
+// Returns whether the resource holds Muir's own metadata (state_catalog.h).  No topic can have such a name.
 inline bool is_link_resource(const ConfigResource& resource) {
   return resource.type == ConfigResourceType::TOPIC && resource.name.starts_with('@');
 }

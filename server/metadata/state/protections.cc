@@ -4,13 +4,9 @@
 
 #include "server/metadata/state/internal_topics.h"
 #include "server/metadata/state/link_resources.h"
+#include "server/metadata/state/state_catalog.h"
 
 namespace muir::server {
-namespace {
-
-constexpr std::string_view kProtectedMark = "@protected:";
-
-}  // namespace
 
 bool matches_wildcards(std::string_view pattern, std::string_view name) {
   std::size_t star = pattern.find('*');
@@ -39,13 +35,12 @@ ConfigResource protections_resource(std::string_view prefix, bool is_of_tenant) 
 
 std::vector<std::pair<std::string, std::string>> protections_with_prefix(const MetadataImage& image,
                                                                          std::string_view prefix) {
-  const ConfigResource first = protections_resource(prefix, false);
-  const auto& all = image.configs.all();
+  const ConfigResource of_operator = protections_resource(prefix, false);
   std::vector<std::pair<std::string, std::string>> found;
-  for (auto at = all.lower_bound(first);
-       at != all.end() && at->first.type == first.type && at->first.name.starts_with(first.name); ++at) {
-    const bool hides_author = !prefix.empty() && at->first == first;
-    for (const auto& [pattern, user] : *at->second) found.emplace_back(pattern, hides_author ? "the operator" : user);
+  for (const ConfigResource& resource : resources_with_mark(image, of_operator.name)) {
+    const bool hides_author = !prefix.empty() && resource == of_operator;
+    for (const auto& [pattern, user] : image.configs.of(resource))
+      found.emplace_back(pattern, hides_author ? "the operator" : user);
   }
   return found;
 }

@@ -6,6 +6,7 @@
 
 #include "server/config/files/config_text.h"
 #include "server/config/topics/topic_values.h"
+#include "server/metadata/state/state_catalog.h"
 #include "wire/base/java_integer.h"
 #include "wire/base/text.h"
 
@@ -73,11 +74,11 @@ DynamicConfigs higher_defaults(const DynamicConfigs& one, const DynamicConfigs& 
 }
 
 ConfigResource file_defaults_resource(NodeId broker) {
-  return {ConfigResourceType::TOPIC, fmt::format("@defaults:{}", broker.value)};
+  return {ConfigResourceType::TOPIC, fmt::format("{}{}", kDefaultsMark, broker.value)};
 }
 
 ConfigResource former_defaults_resource(NodeId broker) {
-  return {ConfigResourceType::TOPIC, fmt::format("@lowered:{}", broker.value)};
+  return {ConfigResourceType::TOPIC, fmt::format("{}{}", kLoweredMark, broker.value)};
 }
 
 }  // namespace muir::server

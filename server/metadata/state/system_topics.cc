@@ -1,6 +1,7 @@
 #include "server/metadata/state/system_topics.h"
 
 #include "server/metadata/state/link_resources.h"
+#include "server/metadata/state/state_catalog.h"
 
 namespace muir::server {
 namespace {
@@ -55,27 +56,31 @@ constexpr SystemSetting kSettingsOfLinks[] = {
 // The topic of the tenants has their credentials, and the records of a link become groups and transactions.  ACLs for
 // all topics must not open these.
 constexpr SystemTopic kSystemTopics[] = {
-    {.name = "__cluster_metadata", .is_compacted = false},
-    {.name = "__consumer_offsets"},
-    {.name = "__share_group_state"},
-    {.name = "__transaction_state"},
+    {.name = "__cluster_metadata", .kind = StateKind::nodes, .is_compacted = false},
+    {.name = "__consumer_offsets", .kind = StateKind::offsets},
+    {.name = "__share_group_state", .kind = StateKind::share_state},
+    {.name = "__transaction_state", .kind = StateKind::transactions},
     {.name = "__muir_tenants",
+     .kind = StateKind::tenant_settings,
      .owner = SystemTopic::Owner::tenants,
      .is_for_brokers_only = true,
      .content = "all tenants",
      .settings = kSettingsOfTenants},
     {.name = "__muir_usage",
+     .kind = StateKind::usage,
      .owner = SystemTopic::Owner::tenants,
      .is_for_brokers_only = true,
      .is_compacted = false,
      .content = "the usage for bills",
      .settings = kSettingsOfUsage},
     {.name = "__remote_log_metadata",
+     .kind = StateKind::nodes,
      .owner = SystemTopic::Owner::tiering,
      .is_compacted = false,
      .content = "the list of all remote segments",
      .settings = kSettingsOfTiering},
     {.name = kLinkTopicPrefix,
+     .kind = StateKind::links,
      .owner = SystemTopic::Owner::link,
      .is_for_brokers_only = true,
      .content = "the state of a link",

@@ -6,6 +6,8 @@
 
 namespace muir::server {
 
+enum class StateKind : std::uint8_t;
+
 // A setting of a system topic.
 struct SystemSetting {
   enum class Use : std::uint8_t {
@@ -28,6 +30,7 @@ struct SystemTopic {
   bool is_guarded() const { return owner != Owner::kafka; }
 
   std::string_view name;  // If it ends with a dot, it is a prefix.
+  StateKind kind;
   Owner owner = Owner::kafka;
   bool is_for_brokers_only = false;  // Any operation but to describe it needs CLUSTER_ACTION.
   bool is_compacted = true;

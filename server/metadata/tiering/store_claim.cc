@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "server/metadata/state/link_resources.h"
+#include "server/metadata/state/state_catalog.h"
 #include "storage/disk/posix_disk.h"
 #include "storage/stores/file_store.h"
 #include "storage/tiering/remote_records.h"

@@ -28,7 +28,9 @@
 #include "server/runtime/log.h"
 #include "server/runtime/troubles.h"
 #include "server/tenancy/audit/audit_log.h"
+#include "server/tenancy/tenant/key_statuses.h"
 #include "server/tenancy/tenant/tenant_cache.h"
+#include "server/tenancy/tenant/tenant_settings.h"
 
 namespace muir::server {
 namespace {
@@ -245,7 +247,11 @@ std::vector<std::string> AdminListener::reasons_not_to_be_ready() const {
       if (status.is_undecided) return {"requests are held until a link says which cluster is in use"};
   }
   const MetadataImagePtr image = collector_.image();
-  const std::size_t replicas = image ? catch_up_->replicas_to_copy(*image) : 0;
+  const auto lacks_key = [this](std::string_view topic) {
+    const std::string_view tenant = encrypted_tenant_of(topic);
+    return !tenant.empty() && services_.get<BrokerServices>().key_statuses->of(tenant).is_unavailable();
+  };
+  const std::size_t replicas = image ? catch_up_->replicas_to_copy(*image, lacks_key) : 0;
   if (replicas == 0) return {};
   return {fmt::format("replicas that have not caught up since the start: {}", replicas)};
 }

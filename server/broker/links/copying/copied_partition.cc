@@ -134,6 +134,9 @@ Task<LinkResult<>> CopiedPartition::reconcile(Offset source_start, std::optional
     if (source_start < start) co_return co_await truncate(source_start, "the source begins earlier");
     co_return LinkResult<>();
   }
+  // A copy that was an ordinary topic for a while has begun an epoch of its own, also without a record.
+  if (kNoEpoch < source_epoch_ && source_epoch_ < latest && log().leader_epochs().entries().back().start_offset == end)
+    co_return co_await truncate(end, "it has an epoch without records");
   if (kNoEpoch < source_epoch_ && source_epoch_ < latest)
     co_return co_await stop_or_begin_again("its leader epoch has gone back");
   if (end <= source_start) co_return LinkResult<>();
@@ -168,8 +171,9 @@ Task<LinkResult<>> CopiedPartition::stop_or_begin_again(const char* sign) {
 // It always fails, because copying continues only in the next epoch.
 Task<LinkResult<>> CopiedPartition::truncate(Offset offset, std::string reason) {
   if (auto role = check_role(); !role) co_return role;
-  log_warn("Truncating a copy", field("link", mark_.link), field("partition", partition_->id().to_string()),
-           field("from", log().log_end_offset().value), field("to", offset.value), field("reason", reason));
+  if (offset < log().log_end_offset())
+    log_warn("Truncating a copy", field("link", mark_.link), field("partition", partition_->id().to_string()),
+             field("from", log().log_end_offset().value), field("to", offset.value), field("reason", reason));
   was_truncated_ = true;
   matched_epoch_ = kNoEpoch;
   const auto truncated = co_await partition_->copier().truncate_to(offset, leader_epoch_);

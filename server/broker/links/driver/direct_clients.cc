@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "server/metadata/state/protections.h"
 #include "wire/record/batch.h"
 
 namespace muir::server {
@@ -136,21 +137,29 @@ LinkFindings find_direct_members(const SwitchFacts& facts, const std::vector<std
                                  bool trusts_addresses) {
   trusts_addresses |= !facts.proxies.knows_clients(facts.link);
   std::set<std::string> hosts;
-  std::set<std::string_view> ids;
+  std::set<std::string_view> ids, groups;
   if (trusts_addresses) hosts = {"", "0.0.0.0"};  // The source does not tell these.
   for (const std::string& host : proxy_hosts) hosts.insert(comparable_host(host));
   for (const ProxyPoll* const report : facts.proxies.reports(facts.link)) {
     for (const std::string& host : report->addresses)
       if (trusts_addresses) hosts.insert(comparable_host(host));
     if (!report->uses) continue;
-    for (const ClientUse& use : *report->uses)
+    for (const ClientUse& use : *report->uses) {
       if (!use.member.empty()) ids.insert(use.member);
+      if (use.kind == UseKind::group) groups.insert(use.name);
+    }
   }
   ClientsBySubject members;
   for (const LinkedMember& member : facts.members) {
     if (!hosts.contains("*") && !ids.contains(member.id) && !hosts.contains(comparable_host(member.host)))
       members[member.group].insert(
           fmt::format("client {} at {} in group {}", member.client_id, member.host, member.group));
+  }
+  for (const std::string& group : facts.committing_groups) {
+    const bool is_forwarded = groups.contains(group) || groups.contains(group.substr(facts.link.prefix.size())) ||
+                              groups.contains(group.substr(owner_prefix_of(group).size()));
+    if (!trusts_addresses && proxy_hosts.empty() && !is_forwarded)
+      members[group].insert(fmt::format("a client that commits offsets in group {} without joining it", group));
   }
   return findings_of("direct-member", members);
 }

@@ -4,6 +4,7 @@
 
 #include "server/broker/links/driver/switch_note.h"
 #include "server/broker/links/source/link_settings.h"
+#include "server/metadata/state/state_catalog.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {
@@ -16,7 +17,11 @@ constexpr std::int64_t kRestrictionsKeptMs = 24LL * 3600 * 1000;  // The highest
 Restrictions restrictions_since(const StateFollower& state, std::int64_t time_ms) {
   auto all = from_link_text<Restrictions>(state.document(kRestrictionsDocument).value_or(""));
   if (!all) return {};
-  std::erase_if(*all, [time_ms](const Restriction& one) { return one.time_ms < time_ms; });
+  // Earlier releases have also stored what tenants had changed themselves.
+  std::erase_if(*all, [time_ms](const Restriction& one) {
+    return one.time_ms < time_ms || (one.kind == RestrictionKind::tenant_record && !one.key.empty() &&
+                                     kind_of_tenant_record(one.key.front()) == StateKind::tenant_access);
+  });
   return std::move(*all);
 }
 

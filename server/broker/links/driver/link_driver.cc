@@ -98,9 +98,20 @@ Task<LinkResult<>> LinkDriver::work(LinkRecord link) {
     co_await watch_source(link);
   } else {
     done = co_await driven_.state.freeze();
-    if (done) co_await driven_.pause(link, kUntilNextPhase);
+    if (done && link.phase == LinkPhase::promoted) co_await follow_access(link);
+    if (done)
+      co_await driven_.pause(link, link.phase == LinkPhase::promoted ? refresh_interval_of(link) : kUntilNextPhase);
   }
   co_return done;
+}
+
+// A drill needs no source, so a failure is no problem of the link.
+Task<void> LinkDriver::follow_access(const LinkRecord& link) {
+  auto done = co_await driven_.connect(link);
+  if (done) done = co_await driven_.mirror->sync(link);
+  if (done || !driven_.is_in(link) || std::exchange(warned_in_, link.phase_version) == link.phase_version) co_return;
+  log_warn("Failed to copy changes of access during a drill", field("link", link.name),
+           field("error", done.error().message));
 }
 
 Task<LinkResult<>> LinkDriver::copy(const LinkRecord& link) {

@@ -33,6 +33,7 @@ class LinkDriver {
   Task<LinkResult<>> work(LinkRecord link);
   Task<LinkResult<>> copy(const LinkRecord& link);
   Task<LinkResult<>> note_gaps(const LinkRecord& link);
+  Task<void> follow_access(const LinkRecord& link);
   Task<void> watch_source(const LinkRecord& link);
   Task<void> notify_once(const LinkRecord& link);
   Task<void> measure();
@@ -51,6 +52,7 @@ class LinkDriver {
   std::int64_t followed_in_ = -1;  // The phase_version in which the StateFollower was started.
   std::int64_t late_records_ = 0;
   std::int64_t notified_in_ = -1;  // The phase_version of which the source was told.
+  std::int64_t warned_in_ = -1;
   bool has_tried_to_close_ = false;
   std::optional<std::string> skipped_problem_;  // Empty when the skipped partitions are finished.
   std::string problem_;

@@ -73,6 +73,7 @@ Task<LinkResult<>> LinkSwitch::prepare(const SwitchAction& action, LinkRecord li
     case SwitchTask::mirror:
       co_return co_await mirror(link);
     case SwitchTask::read_ends:
+      if (link.phase == LinkPhase::watching && !first_offsets_) co_await note_first_offsets(link);
       co_return co_await read_ends();
     case SwitchTask::survey:
       co_await survey();
@@ -89,6 +90,7 @@ Task<LinkResult<>> LinkSwitch::prepare(const SwitchAction& action, LinkRecord li
       break;
     case SwitchTask::list_members:
       facts_.members = import_of(link).members();
+      if (link.phase == LinkPhase::watching) find_committing_groups();
       break;
     case SwitchTask::read_state:
       co_return co_await read_state(link);
@@ -100,6 +102,21 @@ Task<LinkResult<>> LinkSwitch::prepare(const SwitchAction& action, LinkRecord li
       break;
   }
   co_return done;
+}
+
+// A commit just before the switch must not count, so it reads up to the source's end.  A later step reports a failure.
+Task<void> LinkSwitch::note_first_offsets(const LinkRecord& link) {
+  const auto read = co_await read_state(link);
+  first_offsets_ = read ? driven_.state.state().offset_hashes() : std::map<std::string, std::size_t>();
+  if (driven_.is_in(link)) driven_.state.follow(link);
+}
+
+void LinkSwitch::find_committing_groups() {
+  if (!first_offsets_) return;
+  for (const auto& [group, hash] : driven_.state.state().offset_hashes()) {
+    const auto first = first_offsets_->find(group);
+    if (first != first_offsets_->end() && first->second != hash) facts_.committing_groups.insert(group);
+  }
 }
 
 StateImport LinkSwitch::import_of(const LinkRecord& link) const {

@@ -25,11 +25,14 @@ class LinkSwitch {
   Task<LinkResult<>> check_conflicts(const LinkRecord& link);
   Task<LinkResult<>> prove();
   Task<void> survey();
+  Task<void> note_first_offsets(const LinkRecord& link);
+  void find_committing_groups();
   StateImport import_of(const LinkRecord& link) const;
 
   DrivenLink& driven_;
   Promotion& promotion_;
   SwitchFacts facts_;
+  std::optional<std::map<std::string, std::size_t>> first_offsets_;  // The hashes when the watch began.
 };
 
 }  // namespace muir::server

@@ -8,6 +8,11 @@
 #include "server/broker/links/driver/producer_id_gap.h"
 #include "server/broker/links/import/state_import.h"
 #include "server/broker/links/mirror/mirror_pass.h"
+#include "server/broker/links/mirror/state_mirror.h"
+#include "server/broker/tenants/carried_usage.h"
+#include "server/broker/tenants/tenant_store.h"
+#include "server/metadata/links/state_calls.h"
+#include "server/metadata/state/schema_losses.h"
 #include "server/runtime/log.h"
 #include "wire/base/task_group.h"
 
@@ -122,6 +127,7 @@ Task<LinkResult<>> Promotion::run(SwitchTask task, LinkRecord link) {
       co_return co_await truncate(link);
     case SwitchTask::raise:
       done = co_await raise_producer_ids(link, note);
+      if (done && seal_->report.is_failover && !is_in_drill(link)) done = co_await note_losses(link);
       step = StateImport::Step::coordinator_epochs;
       break;
     case SwitchTask::import_groups:
@@ -163,6 +169,7 @@ Task<LinkResult<>> Promotion::seal_copies(const LinkRecord& link, const SwitchNo
   report.is_drill = is_in_drill(link);
   report.may_lack_state = note.is_failover && !link.notes.contains(kReadOnceNote);
   report.ends = ends_of(*image, sealed.copies);
+  report.not_copied = note_of<std::vector<std::string>>(link, kNotCopiedNote);
   if (note.is_failover) report.warnings = note_of<LinkGaps>(link, LinkGaps::kNote).problems;
   for (SurveyedPartition& copy : sealed.copies) {
     if (copy.end == kUnknownEnd)
@@ -294,6 +301,26 @@ Task<LinkResult<>> Promotion::raise_producer_ids(const LinkRecord& link, const S
   LinkChange change = change_in_phase(link);
   change.producer_id_floor = producer_id_after_gap(highest, Uuid::random());
   co_return co_await driven_.context.change(std::move(change));
+}
+
+// The source may have given out ids of schemas, and counted usage, that were not copied.  A node of an earlier release
+// must not stop a failover.
+Task<LinkResult<>> Promotion::note_losses(const LinkRecord& link) {
+  LinkContext& context = driven_.context;
+  LinkChange change = change_in_phase(link);
+  change.state[schema_losses_resource(link.prefix).name][context.cluster_id()] = new_schema_loss(Uuid::random());
+  const auto changed = co_await context.change(std::move(change));
+  if (!changed && !changed.error().is_final) co_return changed;
+  if (!changed)
+    log_warn("Ids of schemas that a failover has lost may be given out again", field("link", link.name),
+             field("why", changed.error().message));
+  if (context.tenants() == nullptr || !context.tenants()->is_loaded()) co_return LinkResult<>();
+  const auto followed = noted_time(context.tenants()->table(), followed_usage_note(link.name, link.generation));
+  if (!followed) co_return LinkResult<>();
+  TenantRecords gap(1, usage_gap_record(*followed, context.shard().clock().wall_ms()));
+  const auto written = co_await context.tenants()->write(std::move(gap));
+  if (!written) log_warn("Failed to note the usage that a failover has lost", field("link", link.name));
+  co_return LinkResult<>();
 }
 
 // Clients would have to repeat their first requests to a broker whose metadata is behind.

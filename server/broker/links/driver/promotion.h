@@ -43,6 +43,7 @@ class Promotion {
   Task<LinkResult<>> save(LinkSeal sealed);
   Task<LinkResult<>> seal_copies(const LinkRecord& link, const SwitchNote& note);
   Task<LinkResult<>> raise_producer_ids(const LinkRecord& link, const SwitchNote& note);
+  Task<LinkResult<>> note_losses(const LinkRecord& link);
   Task<LinkResult<>> undo(const LinkRecord& link, const SwitchNote& note);
   Task<LinkResult<>> wipe(const LinkRecord& link);
   Task<LinkResult<>> truncate(const LinkRecord& link);

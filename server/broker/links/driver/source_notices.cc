@@ -70,7 +70,7 @@ Task<LinkReply> serve_as_source(LinkContext& context, LinkCall call) {
   const auto notice = from_link_json<SourceNotice>(call.body);
   if (!notice) co_return notice.error();
   if (link.generation > notice->generation) co_return LinkError{"The link has been reversed since.", true};
-  LinkResult<> done = check_links_level(*context.image(), kLinksLevelMax);
+  LinkResult<> done = check_links_level(*context.image(), kLinksLevelOfDrills);
   if (done && notice->has_standby) {
     LinkChange change = change_in_phase(link);
     change.notes[kStandbyNote] = *notice->has_standby ? std::optional<std::string>("true") : std::nullopt;

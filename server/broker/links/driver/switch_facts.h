@@ -36,6 +36,7 @@ struct SwitchFacts {
   std::string state_problem;  // Why the groups and transactions are not up to date, if so.
   bool has_state_changed = false;
   std::vector<LinkedMember> members;
+  std::set<std::string> committing_groups;  // They have no members, and their offsets have changed during the watch.
   std::function<std::string(std::int64_t producer_id)> transactional_id_of = [](std::int64_t) { return std::string(); };
   std::int64_t source_producer_id = -1;
   std::optional<std::set<std::string>> used_ids;  // As in SwitchNote.

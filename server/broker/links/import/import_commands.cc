@@ -137,13 +137,21 @@ void import_share_states(const ShareStateMachine& machine, const ImportEntry& en
   effects.records.insert(effects.records.end(), entry.records.begin(), entry.records.end());
 }
 
-bool import_transaction(TransactionMachine& machine, const ImportEntry& entry, bool is_failover, Effects& effects) {
+bool is_idle(const TransactionMetadata& metadata) {
+  return metadata.state != TransactionState::ongoing && !metadata.is_prepared();
+}
+
+bool import_transaction(TransactionMachine& machine, const ImportEntry& entry, bool is_failover, Effects& effects,
+                        bool replaces_idle) {
   if (entry.records.size() != 1) return false;
   const auto parsed = parse_transaction_record(entry.records[0].key, ByteView(*entry.records[0].value));
   if (!parsed || parsed->transactional_id != entry.id || !is_valid_transactional_id(entry.id)) return false;
   const ProducerId id = parsed->value->producer.id;
-  if (const TransactionMachine::Entry* const known = machine.find(entry.id))
-    return known->metadata.producer.id == id || known->metadata.previous_producer_id == id;
+  if (const TransactionMachine::Entry* const known = machine.find(entry.id)) {
+    const bool is_same = known->metadata.producer.id == id || known->metadata.previous_producer_id == id;
+    const bool is_older = !is_same || known->metadata.last_update_ms < parsed->value->last_update_ms;
+    if (!replaces_idle || !is_idle(known->metadata) || !is_older) return is_same;
+  }
   std::optional<InterruptedProducer> interrupted;
   if (const auto epoch = entry.interrupted_epoch)
     interrupted =

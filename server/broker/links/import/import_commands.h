@@ -31,8 +31,12 @@ void wipe_group(GroupMachine& machine, std::string_view group_id, const TopicTes
 void import_share_states(const ShareStateMachine& machine, const ImportEntry& entry, Effects& effects);
 
 // Adds a transactional id unless it exists: its transaction may have ended since an earlier import.  Returns false if
-// the id belongs to another producer here, or if the entry has no valid record.
-bool import_transaction(TransactionMachine& machine, const ImportEntry& entry, bool is_failover, Effects& effects);
+// the id belongs to another producer here, or if the entry has no valid record.  With `replaces_idle`, an idle id is a
+// remainder of a former link.
+bool import_transaction(TransactionMachine& machine, const ImportEntry& entry, bool is_failover, Effects& effects,
+                        bool replaces_idle = false);
+// Returns whether the id has no transaction in progress.
+bool is_idle(const TransactionMetadata& metadata);
 
 // Removes a transactional id, and returns true.  If it has a transaction, this ends it instead, with markers only in
 // the topics that are no copies.

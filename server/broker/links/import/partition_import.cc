@@ -123,8 +123,10 @@ void PartitionImport::describe() {
         reply_.used_ids.push_back(group.group_id);
     }
   } else if (topic_ == kTransactionStateTopic.name) {
+    const bool replaces_idle = replaces_former_link(*served_.broker.groups.newest_image(), served_.link);
     for_each_with_prefix(
         machine<TransactionMachine>().entries(), prefix, [&](const std::string& id, const auto& entry) {
+          if (replaces_idle && is_idle(entry.metadata)) return;
           // A link without a tenant shares its producer ids with all tenants that have no salt.
           const ProducerId producer = entry.metadata.producer.id;
           reply_.producer_ids[id] =
@@ -135,6 +137,7 @@ void PartitionImport::describe() {
 
 void PartitionImport::write_entries(Effects& effects) {
   const bool is_failover = served_.request.is_failover;
+  const bool replaces_idle = replaces_former_link(*served_.broker.groups.newest_image(), served_.link);
   for (ImportEntry& entry : part_.entries) {
     if (const std::size_t count = drop_large_records(entry, partition_->log().config().max_message_bytes); count > 0) {
       log_warn("Skipped imported records above max.message.bytes", field("link", served_.link.name),
@@ -144,7 +147,7 @@ void PartitionImport::write_entries(Effects& effects) {
     if (topic_ == kOffsetsTopic.name) {
       is_imported = import_group(machine<GroupMachine>(), entry, is_failover, copy_test_of(served_), effects);
     } else if (topic_ == kTransactionStateTopic.name) {
-      is_imported = import_transaction(machine<TransactionMachine>(), entry, is_failover, effects);
+      is_imported = import_transaction(machine<TransactionMachine>(), entry, is_failover, effects, replaces_idle);
     } else {
       import_share_states(machine<ShareStateMachine>(), entry, effects);
     }

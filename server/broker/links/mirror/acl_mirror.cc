@@ -110,9 +110,12 @@ Task<LinkResult<>> remove_acls(MirrorPass& pass, const MirrorEdits& edits) {
 }
 
 std::optional<Restriction> find_acl_restriction(const MirrorKey& key, const std::optional<std::string>& value) {
-  auto text = restriction_by_acl(acl_of_key(key), value.has_value());
-  if (!text) return std::nullopt;
-  return Restriction{.kind = RestrictionKind::acl, .text = std::move(*text)};
+  const Acl acl = acl_of_key(key);
+  if ((acl.permission == auth::Permission::DENY) != value.has_value()) return std::nullopt;
+  return Restriction{
+      .kind = RestrictionKind::acl,
+      .text = fmt::format("the {} ACL {} {} on {} {} for {}", value ? "new" : "removal of the", name(acl.permission),
+                          name(acl.operation), name(acl.resource_type), acl.resource_name, acl.principal)};
 }
 
 // Returns whether the response has ACLs that can be stored here, and reports why not.
@@ -183,12 +186,6 @@ Task<LinkResult<>> write_acls(MirrorPass& pass, const MirrorEdits& edits) {
   const auto reply = co_await decide_in_scope(pass, ControllerMessages(request, response));
   if (!reply) co_return reply.error();
   co_return first_refusal(response.results);
-}
-
-std::optional<std::string> restriction_by_acl(const Acl& acl, bool is_created) {
-  if ((acl.permission == auth::Permission::DENY) != is_created) return std::nullopt;
-  return fmt::format("the {} ACL {} {} on {} {} for {}", is_created ? "new" : "removal of the", name(acl.permission),
-                     name(acl.operation), name(acl.resource_type), acl.resource_name, acl.principal);
 }
 
 }  // namespace muir::server

@@ -21,6 +21,7 @@ struct ItemMirror::Plan {
   std::vector<std::string> gained;  // Recorded before the edits, so that a crash leaves no item without its hash.
   std::vector<std::string> lost;
   std::size_t differing = 0;  // Items of this cluster itself that have another value at the source.
+  std::size_t only_here = 0;
 };
 
 bool ItemMirror::add_wanted(MirrorKey key, std::string value) {
@@ -47,9 +48,9 @@ bool ItemMirror::is_from_link(const MirrorKey& key) const {
   return mirrored_items(*pass_.context.image(), pass_.link.name).contains(hash_of(key));
 }
 
-// After a reversal, the items that both sides have are the link's.  A tenant that returns brings all of its records,
+// If it `adopts`, the items that both sides have are the link's.  A tenant that returns brings all of its records,
 // so that a user who was deleted in the meantime does not come back.
-ItemMirror::Plan ItemMirror::make_plan(const ConfigMap& recorded) const {
+ItemMirror::Plan ItemMirror::make_plan(const ConfigMap& recorded, bool adopts) const {
   const bool is_of_tenant = kind_ == MirrorKind::tenant_record;
   Plan plan;
   std::set<std::string> kept;
@@ -57,7 +58,7 @@ ItemMirror::Plan ItemMirror::make_plan(const ConfigMap& recorded) const {
     const std::string& hash = *kept.insert(hash_of(key)).first;
     const auto here = existing_.find(key);
     const bool differs = here == existing_.end() || here->second != value;
-    if (here != existing_.end() && !recorded.contains(hash) && !pass_.is_reversing() && !is_of_tenant) {
+    if (here != existing_.end() && !recorded.contains(hash) && !adopts && !is_of_tenant) {
       plan.differing += differs ? 1 : 0;
       continue;
     }
@@ -67,6 +68,8 @@ ItemMirror::Plan ItemMirror::make_plan(const ConfigMap& recorded) const {
   for (const auto& [key, value] : existing_) {
     if (!wanted_.contains(key) && ((is_of_tenant && pass_.is_reversing()) || recorded.contains(hash_of(key))))
       plan.edits.emplace(key, std::nullopt);
+    else if (!wanted_.contains(key))
+      ++plan.only_here;
   }
   for (const auto& [hash, unused] : recorded)
     if (hash.starts_with(static_cast<char>(kind_)) && !kept.contains(hash)) plan.lost.push_back(hash);
@@ -100,8 +103,14 @@ Task<LinkResult<>> ItemMirror::apply(MirrorWriter write, FindRestriction find_re
   const MetadataImagePtr image = pass_.context.image();
   const ConfigMap& recorded = mirrored_items(*image, pass_.link.name);
   if (wanted_.empty() && existing_.empty() && recorded.empty()) co_return LinkResult<>();
-  const auto compare = [this, &recorded] { return make_plan(recorded); };
+  const bool replaces_link = replaces_former_link(*image, pass_.link);
+  const auto compare = [&] { return make_plan(recorded, replaces_link || pass_.is_reversing()); };
   const Plan plan = co_await pass_.context.pool().run(compare);
+  if (plan.only_here > 0 && kind_ == MirrorKind::acl && (replaces_link || pass_.link.generation > 0)) {
+    pass_.report(
+        LinkSeverity::warning, "own-value", plural_,
+        fmt::format("The source lacks {} of the ACLs here. Remove those that it has revoked.", plan.only_here));
+  }
   if (plan.differing > 0) {
     pass_.report(LinkSeverity::warning, "own-value", plural_,
                  fmt::format("{} of the {} were set here to other values, which stay.", plan.differing, plural_));

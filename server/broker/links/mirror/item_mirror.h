@@ -21,7 +21,7 @@ using MirrorEdits = std::map<MirrorKey, std::optional<std::string>>;  // No valu
 using MirrorWriter = Task<LinkResult<>> (*)(MirrorPass& pass, const MirrorEdits& edits);
 
 // The first letter of a hash.
-enum class MirrorKind : char { acl = 'a', group_setting = 'g', quota = 'q', tenant_record = 't' };
+enum class MirrorKind : char { acl = 'a', group_setting = 'g', quota = 'q', own_state = 's', tenant_record = 't' };
 
 // One kind of item on both sides, for one pass.
 class ItemMirror {
@@ -48,7 +48,7 @@ class ItemMirror {
   struct Plan;
 
   std::string hash_of(const MirrorKey& key) const;
-  Plan make_plan(const ConfigMap& recorded) const;
+  Plan make_plan(const ConfigMap& recorded, bool adopts) const;
   Task<LinkResult<>> prepare(const MirrorEdits& edits, FindRestriction find_restriction);
   Task<LinkResult<>> record(const std::vector<std::string>& hashes, bool is_from_link);
 
@@ -82,8 +82,6 @@ LinkResult<> first_refusal(const Results& results) {
 
 Task<LinkResult<>> write_acls(MirrorPass& pass, const MirrorEdits& edits);
 Task<LinkResult<>> write_quotas(MirrorPass& pass, const MirrorEdits& edits);
-// Returns the text for the creation or removal of an ACL, or nothing unless that takes a permission away.
-std::optional<std::string> restriction_by_acl(const auth::Acl& acl, bool is_created);
 
 Task<LinkResult<>> mirror_acls(MirrorPass& pass);
 Task<LinkResult<>> mirror_quotas(MirrorPass& pass);

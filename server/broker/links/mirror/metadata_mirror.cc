@@ -5,7 +5,9 @@
 #include "server/broker/links/mirror/item_mirror.h"
 #include "server/broker/links/mirror/link_scope.h"
 #include "server/broker/links/mirror/moving_tenant.h"
+#include "server/broker/links/mirror/state_mirror.h"
 #include "server/broker/links/mirror/topic_mirror.h"
+#include "server/metadata/state/state_catalog.h"
 #include "server/runtime/log.h"
 #include "wire/base/task_group.h"
 
@@ -29,18 +31,48 @@ Task<LinkResult<>> mirror_tenant(MirrorPass& pass, std::optional<MovingTenant>& 
   co_return done;
 }
 
+// A drill has no copies that would prove a loss of the source.
+LinkResult<> check_has_drilled_topic(const MirrorPass& pass) {
+  const std::vector<Uuid> marked = marked_topics(*pass.context.image(), pass.link.name, TopicMark::drill);
+  const std::set<Uuid> ids(marked.begin(), marked.end());
+  const auto is_drilled = [&](const auto& topic) {
+    return topic.second.id.is_zero() || ids.contains(pass.names.topic_id(topic.second.id));
+  };
+  if (ids.empty() || std::ranges::any_of(pass.layout.topics, is_drilled)) return {};
+  return LinkError{"The source shows none of the copied topics."};
+}
+
+Task<void> run_state_step(MirrorPass& pass, StateMirror& state) {
+  const auto done = co_await state.run(pass);
+  pass.note(done);
+}
+
+struct MirrorMemory {
+  std::optional<MovingTenant> tenant;
+  TopicMirror::Memory topics;
+  StateMirror state;
+};
+
 // ACLs come before the topics that they protect.
-Task<void> run_mirror_steps(MirrorPass& pass, std::optional<MovingTenant>& tenant, TopicMirror::Memory& topics) {
-  pass.outcome = co_await mirror_tenant(pass, tenant);
+Task<void> run_mirror_steps(MirrorPass& pass, MirrorMemory& memory) {
+  const auto follows = [&pass](StateKind kind) {
+    return !pass.is_drilling() || row_of(kind).drill == OnDrill::follows;
+  };
+  if (pass.is_drilling()) pass.outcome = check_has_drilled_topic(pass);
+  if (pass.outcome && follows(StateKind::tenant_access)) pass.outcome = co_await mirror_tenant(pass, memory.tenant);
   if (!pass.outcome) co_return;
-  co_await run_mirror_step(pass, mirror_deletions);
+  if (follows(StateKind::topics)) co_await run_mirror_step(pass, mirror_deletions);
   if (pass.is_halted) co_return;
   TaskGroup steps;
-  if (pass.settings.copies_acls && !pass.moves_tenant()) steps.spawn("ACLs", run_mirror_step(pass, mirror_acls));
-  if (pass.settings.copies_quotas && !pass.moves_tenant()) steps.spawn("quotas", run_mirror_step(pass, mirror_quotas));
-  steps.spawn("group settings", run_mirror_step(pass, mirror_group_settings));
+  if (follows(StateKind::acls) && pass.settings.copies_acls && !pass.moves_tenant())
+    steps.spawn("ACLs", run_mirror_step(pass, mirror_acls));
+  if (follows(StateKind::quotas) && pass.settings.copies_quotas && !pass.moves_tenant())
+    steps.spawn("quotas", run_mirror_step(pass, mirror_quotas));
+  if (follows(StateKind::group_settings)) steps.spawn("group settings", run_mirror_step(pass, mirror_group_settings));
+  if (follows(StateKind::protections)) steps.spawn("protections", run_state_step(pass, memory.state));
   co_await steps.close();
-  TopicMirror mirror(pass, topics);
+  if (!follows(StateKind::topics)) co_return;
+  TopicMirror mirror(pass, memory.topics);
   const auto done = co_await mirror.run();
   pass.note(done);
 }
@@ -48,8 +80,7 @@ Task<void> run_mirror_steps(MirrorPass& pass, std::optional<MovingTenant>& tenan
 }  // namespace
 
 struct MetadataMirror::Memory {
-  std::optional<MovingTenant> tenant;
-  TopicMirror::Memory topics;
+  MirrorMemory kept;
 };
 
 MetadataMirror::MetadataMirror(LinkContext& context, std::shared_ptr<SourceCluster> source,
@@ -66,7 +97,7 @@ Task<LinkResult<>> MetadataMirror::sync(LinkRecord link) {
   pass.store_restrictions = store_restrictions_;
   const auto begun = co_await pass.begin();
   if (!begun) co_return begun;
-  co_await run_mirror_steps(pass, memory_->tenant, memory_->topics);
+  co_await run_mirror_steps(pass, memory_->kept);
   std::vector<std::string> problems;
   for (LinkFinding& finding : pass.findings)
     if (finding.severity == LinkSeverity::error) problems.push_back(std::move(finding.message));
@@ -79,9 +110,8 @@ Task<LinkResult<>> MetadataMirror::sync(LinkRecord link) {
 }
 
 Task<void> rehearse_mirror(MirrorPass& pass) {
-  std::optional<MovingTenant> tenant;
-  TopicMirror::Memory topics;
-  co_await run_mirror_steps(pass, tenant, topics);
+  MirrorMemory memory;
+  co_await run_mirror_steps(pass, memory);
 }
 
 }  // namespace muir::server

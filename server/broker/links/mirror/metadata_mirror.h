@@ -20,7 +20,8 @@ class MetadataMirror {
   ~MetadataMirror();
 
   // Makes one complete pass, unless the link has left the phase of `link`.  In the phase `reversing`, topics that the
-  // source has too become copies.  One call at a time.  Closing the source ends it soon.
+  // source has too become copies.  In a drill only access follows.  One call at a time.  Closing the source ends it
+  // soon.
   Task<LinkResult<>> sync(LinkRecord link);
 
   // Returns what the last pass could not copy.  Each of these stops a switch.

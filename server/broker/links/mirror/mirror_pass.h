@@ -39,6 +39,7 @@ struct MirrorPass {
   Task<LinkResult<>> prepare_to_replace(Restrictions restrictions = {});
 
   bool moves_tenant() const { return !settings.source_tenant.empty(); }
+  bool is_drilling() const { return link.phase == LinkPhase::promoted && is_in_drill(link); }
   bool is_reversing() const { return link.phase == LinkPhase::reversing; }
 
   LinkContext& context;

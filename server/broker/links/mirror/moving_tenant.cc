@@ -7,14 +7,14 @@
 
 #include "server/broker/links/mirror/item_mirror.h"
 #include "server/broker/links/source/source_losses.h"
+#include "server/broker/tenants/carried_usage.h"
 #include "server/broker/tenants/tenant_store.h"
 #include "server/config/files/config_text.h"
 #include "server/config/keys/client_keys.h"
-#include "server/metadata/image/record_frame.h"
 #include "server/metadata/links/link_configs.h"
+#include "server/metadata/links/state_calls.h"
 #include "server/metadata/state/internal_topics.h"
 #include "server/runtime/log.h"
-#include "wire/schema/access_control_entry_record.h"
 
 namespace muir::server {
 namespace {
@@ -60,7 +60,7 @@ LinkResult<TenantRecords> decide_moved_settings(LinkContext& context, const std:
   const ConfigMap wanted = entry == nullptr ? first_settings_here(moved.settings, context.config())
                                             : later_settings_here(moved.settings, entry->settings);
   if (entry != nullptr && wanted == entry->settings) return TenantRecords();
-  TenantChange change{.kind = TenantChange::Kind::configure, .name = name};
+  TenantChange change{.kind = TenantChange::Kind::configure, .name = name, .is_copied = true};
   change.settings.insert(wanted.begin(), wanted.end());
   if (entry != nullptr)
     for (const auto& [key, value] : entry->settings) change.settings.try_emplace(key, std::nullopt);
@@ -82,47 +82,35 @@ std::string prefix_of(const std::string& name, const MovedTenant& moved) {
   return tenant_prefix(name, to_lower(ClientKeys{moved.settings}.text("encryption", "")) == "true");
 }
 
-// Users and passwords are never restored.
-std::optional<std::string> restriction_by(const TenantKey& key, const std::optional<std::string>& before,
-                                          const std::optional<std::string>& after) {
-  if (key.kind == TenantKey::kSetting && key.id == "state" && after == "suspended") return "the suspension";
-  if (key.kind != TenantKey::kAccess || before == after) return std::nullopt;
-  const auto head = read_record_head(as_bytes(after ? *after : *before));
-  if (head && head->type == MetadataRecordType::CLIENT_QUOTA_RECORD && after) return "a quota";
-  if (!head || head->type != MetadataRecordType::ACCESS_CONTROL_ENTRY_RECORD) return std::nullopt;
-  const auto acl = decode_record<wire::AccessControlEntryRecord>(*head);
-  if (!acl) return std::nullopt;
-  return restriction_by_acl({.resource_type = static_cast<auth::ResourceType>(acl->resource_type),
-                             .resource_name = std::string(acl->resource_name),
-                             .principal = std::string(acl->principal),
-                             .operation = static_cast<auth::Operation>(acl->operation),
-                             .permission = static_cast<auth::Permission>(acl->permission_type)},
-                            after.has_value());
-}
-
-// All records are of one tenant.
+// All records are of one tenant.  A suspension is the only restriction: tenants change their access themselves, and a
+// period of grace is a deletion.
 Task<LinkResult<>> follow_tenant_records(MirrorPass& pass, TenantRecords records) {
   if (records.empty() || pass.is_dry) co_return LinkResult<>();
   LinkResult<> done;
-  if (const auto* const entry = pass.context.tenants()->table().find(TenantKey::parse(records.front().key)->tenant)) {
+  const std::string name(TenantKey::parse(records.front().key)->tenant);
+  if (const auto* const entry = pass.context.tenants()->table().find(name)) {
+    const auto state = std::ranges::find(records, setting_record(name, "state", {}).key, &TenantRecord::key);
+    const auto grace = std::ranges::find(records, setting_record(name, "delete.at.ms", {}).key, &TenantRecord::key);
     Restrictions restrictions;
-    for (const TenantRecord& record : records) {
-      const TenantKey key = *TenantKey::parse(record.key);
-      const ConfigMap& values = key.kind == TenantKey::kAccess ? entry->access_records : entry->settings;
-      const auto found = values.find(key.id);
-      const auto before = found == values.end() ? std::nullopt : std::optional(found->second);
-      if (const auto text = restriction_by(key, before, record.value)) {
-        restrictions.push_back({RestrictionKind::tenant_record,
-                                {record.key, entry->cluster_id},
-                                before,
-                                fmt::format("{} of the tenant {}", *text, key.tenant)});
-      }
+    if (state != records.end() && state->value == "suspended" && (grace == records.end() || !grace->value)) {
+      restrictions.push_back({RestrictionKind::tenant_record,
+                              {state->key, entry->cluster_id},
+                              ClientKeys{entry->settings}.optional("state"),
+                              "the suspension of the tenant " + name});
     }
     done = co_await pass.prepare_to_replace(std::move(restrictions));
   }
   if (done) done = pass.check_phase();
   if (done) done = co_await write_tenant_records(pass.context, std::move(records));
   co_return done;
+}
+
+// Reports of a former tenant of this name do not count.
+UsageFigures usage_at_source(const MovedTenant& moved, const std::string& cluster_id) {
+  UsageFigures total{.cluster_id = cluster_id};
+  for (const auto& [node, figures] : moved.usage)
+    if (figures.cluster_id.empty() || figures.cluster_id == cluster_id) total += figures;
+  return total;
 }
 
 void add_access_differences(const std::string& name, const TenantTable::Entry* here, const ConfigMap& wanted,
@@ -163,11 +151,31 @@ const MovedTenant* MovedRecords::find(const std::string& name) const {
   return found != all_.end() && found->second.exists() ? &found->second : nullptr;
 }
 
+// The source is not trusted, so the sums must not overflow.
+CallResult<> MovedRecords::apply_usage(const TenantKey& key, std::optional<ByteView> value) {
+  constexpr std::size_t kNodesMax = 1'000, kReportBytes = 400, kIdBytesMax = 30;
+  constexpr std::int64_t kMax = INT64_MAX / 4 / kNodesMax;
+  const auto moved = all_.try_emplace(std::string(key.tenant)).first;
+  auto& usage = moved->second.usage;
+  bytes_ -= kReportBytes * usage.erase(std::string(key.id));
+  if (value && usage.size() < kNodesMax && key.id.size() < kIdBytesMax && bytes_ < kBytesOfAllMax) {
+    const UsageFigures reported = UsageFigures::parse(as_text(*value));
+    UsageFigures totals = reported.totals_above({});
+    totals = totals.totals_above(totals.totals_above({kMax, kMax, kMax, kMax, kMax, kMax, kMax, kMax}));
+    totals.cluster_id = reported.cluster_id.substr(0, kIdBytesMax);
+    usage.emplace(key.id, std::move(totals));
+    bytes_ += kReportBytes;
+  }
+  if (usage.empty() && moved->second.access.empty() && moved->second.settings.empty()) all_.erase(moved);
+  return {};
+}
+
 CallResult<> MovedRecords::apply(std::string_view key_text, std::optional<ByteView> value) {
   constexpr std::size_t kEntryBytes = 100;
   const auto key = TenantKey::parse(key_text);
   if (!key || (tenant_.empty() ? !check_tenant_name(key->tenant) : key->tenant != tenant_)) return {};
   const bool is_access = key->kind == TenantKey::kAccess;
+  if (key->kind == TenantKey::kUsage) return apply_usage(*key, value);
   if (!is_access && key->kind != TenantKey::kSetting) return {};
   if (is_access && value) {
     const auto record = access_record(key->tenant, *value);
@@ -180,7 +188,8 @@ CallResult<> MovedRecords::apply(std::string_view key_text, std::optional<ByteVi
     bytes_ -= kEntryBytes + old->first.size() + old->second.size();
     map.erase(old);
   }
-  if (!value && moved->second.access.empty() && moved->second.settings.empty()) all_.erase(moved);
+  if (!value && moved->second.access.empty() && moved->second.settings.empty() && moved->second.usage.empty())
+    all_.erase(moved);
   if (!value) return {};
   const std::size_t more = kEntryBytes + key->id.size() + value->size();
   if (const std::size_t limit = tenant_.empty() ? kBytesOfAllMax : kBytesMax; bytes_ + more > limit)
@@ -222,7 +231,36 @@ Task<LinkResult<std::string>> MovingTenant::create(LinkContext& context, bool is
 
 Task<LinkResult<>> MovingTenant::mirror(MirrorPass& pass) {
   report_addresses(pass, records_);
-  if (records_.tenant().empty()) co_return co_await mirror_all(pass);
+  auto mirroring = records_.tenant().empty() ? mirror_all(pass) : mirror_one(pass);
+  auto done = co_await std::move(mirroring);
+  if (done && !pass.is_dry && check_links_level(*pass.context.image(), kLinksLevelOfState))
+    done = co_await follow_usage(pass);
+  co_return done;
+}
+
+// A standby bills what its source has counted since the link's first pass.  After a move each cluster bills its own.
+Task<LinkResult<>> MovingTenant::follow_usage(MirrorPass& pass) {
+  constexpr std::int64_t kNoteIntervalMs = 60'000, kGapMsMin = 600'000;
+  const std::string note = followed_usage_note(pass.link.name, pass.link.generation);
+  const std::optional<std::int64_t> followed = noted_time(pass.context.tenants()->table(), note);
+  const bool bills = is_standby(pass.link);
+  TenantRecords records;
+  for (const auto& [name, moved] : records_.all()) {
+    if (pass.budget.is_spent(2)) co_await pass.budget.next();
+    const TenantTable::Entry* const here = pass.context.tenants()->table().find(name);
+    if (here != nullptr && moved.exists() && here->settings.at("secret") == moved.settings.at("secret"))
+      carry_usage(name, *here, usage_at_source(moved, here->cluster_id), bills && followed, records);
+  }
+  const std::int64_t now_ms = pass.context.shard().clock().wall_ms();
+  const std::int64_t age_ms = now_ms - followed.value_or(0);
+  if (bills && age_ms > kGapMsMin) records.push_back(usage_gap_record(followed.value_or(0), now_ms));
+  if (bills && age_ms > kNoteIntervalMs) records.push_back(note_record(note, std::to_string(now_ms)));
+  auto done = pass.check_phase();
+  if (done) done = co_await write_tenant_records(pass.context, std::move(records));
+  co_return done;
+}
+
+Task<LinkResult<>> MovingTenant::mirror_one(MirrorPass& pass) {
   const MovedTenant& moved = *records_.find(records_.tenant());
   auto records = decide_moved_settings(pass.context, records_.tenant(), moved);
   if (!records) co_return records.error();
@@ -307,7 +345,8 @@ Task<LinkResult<>> MovingTenant::end_deleted(MirrorPass& pass) {
   co_return done;
 }
 
-// A tenant that the source has deleted stays suspended, and a later one of its name gets nothing.
+// A tenant that the source has deleted, also with a period of grace, stays suspended, and a later one of its name gets
+// nothing.
 Task<LinkResult<>> restore_tenant_records(MirrorPass& pass, const MirrorEdits& edits) {
   if (pass.context.tenants() == nullptr || !pass.context.tenants()->is_loaded())
     co_return LinkError{"The broker has not loaded the tenants yet."};
@@ -316,7 +355,7 @@ Task<LinkResult<>> restore_tenant_records(MirrorPass& pass, const MirrorEdits& e
   TenantRecords records;
   for (const auto& [key, value] : edits) {
     const TenantTable::Entry* const entry = pass.context.tenants()->table().find(TenantKey::parse(key[0])->tenant);
-    if (entry != nullptr && entry->tenant && entry->cluster_id == key[1] &&
+    if (entry != nullptr && entry->tenant && entry->cluster_id == key[1] && !entry->tenant->settings().delete_at_ms &&
         !names.is_of_excluded_tenant(entry->tenant->prefix()))
       records.push_back({key[0], value});
   }

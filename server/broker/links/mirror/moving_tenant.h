@@ -5,6 +5,7 @@
 #include "server/broker/client/topic_replay.h"
 #include "server/broker/links/mirror/item_mirror.h"
 #include "server/broker/links/mirror/mirror_pass.h"
+#include "server/broker/tenants/tenant_records.h"
 
 namespace muir::server {
 
@@ -13,7 +14,8 @@ struct MovedTenant {
   bool exists() const;
 
   ConfigMap settings;
-  ConfigMap access;  // As TenantTable::Entry::access_records.
+  ConfigMap access;                                        // As TenantTable::Entry::access_records.
+  std::map<std::string, UsageFigures, std::less<>> usage;  // Only the totals, by node id.
 };
 
 // The records of one tenant, or of all, in the topic __muir_tenants of the source.  Pure.
@@ -33,14 +35,16 @@ class MovedRecords final : public ReplayTable {
   const MovedTenant* find(const std::string& name) const;  // Null unless it exists.
 
  private:
+  CallResult<> apply_usage(const TenantKey& key, std::optional<ByteView> value);
+
   std::string tenant_;
   std::map<std::string, MovedTenant> all_;
   std::size_t bytes_ = 0;
 };
 
 // Follows one or all tenants of another Muir, and gives those of the same names here their secrets, settings, users,
-// ACLs and quotas.  The settings that say where clients reach a tenant are copied only once, so that the operator can
-// change them.  Owner: a mirror, or the creation of a link.
+// ACLs, quotas and totals of usage.  The settings that say where clients reach a tenant are copied only once, so that
+// the operator can change them.  Owner: a mirror, or the creation of a link.
 class MovingTenant {
  public:
   explicit MovingTenant(std::string name);  // Empty: all.
@@ -57,7 +61,9 @@ class MovingTenant {
   Task<LinkResult<>> mirror(MirrorPass& pass);
 
  private:
+  Task<LinkResult<>> mirror_one(MirrorPass& pass);
   Task<LinkResult<>> mirror_all(MirrorPass& pass);
+  Task<LinkResult<>> follow_usage(MirrorPass& pass);
   Task<LinkResult<>> end_deleted(MirrorPass& pass);
 
   MovedRecords records_;

@@ -5,6 +5,10 @@
 
 #include "server/broker/links/context/adoption.h"
 #include "server/broker/links/mirror/topic_mirror.h"
+#include "server/broker/links/source/cluster_survey.h"
+#include "server/metadata/links/link_configs.h"
+#include "server/metadata/state/deletions.h"
+#include "server/metadata/state/state_catalog.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {
@@ -43,10 +47,80 @@ Task<LinkResult<>> end_copy(MirrorPass& pass, const TopicCopy& copy) {
   const bool deletes = pass.settings.deletes_topics;
   LinkChange change;
   (deletes ? change.deleted_copies : change.released_copies).push_back(copy.topic_id);
+  if (!deletes && !copy.source_id.is_zero())
+    change.mirrored[std::string(kKeptCopyItem) + copy.source_id.to_string()] = true;
   const auto done = co_await pass.commit(std::move(change));
   if (!done) co_return done;
   log_info(deletes ? "Deleted the copy of a deleted topic" : "Kept the copy of a deleted topic as an ordinary topic",
            field("link", pass.link.name), field("source_topic", copy.source_topic));
+  co_return done;
+}
+
+// Its release has raised the leader epochs far above those of the source.
+Task<LinkResult<bool>> has_own_records(MirrorPass& pass, Uuid id, const SourceTopic& there) {
+  SurveyOptions options;
+  options.topics.push_back(id);
+  const ClusterSurvey survey = co_await survey_cluster(pass.context, pass.link.name, options);
+  if (!survey.gap.empty()) co_return LinkError{survey.gap};
+  const std::int32_t highest = std::ranges::max(there.partitions, {}, &SourcePartition::leader_epoch).leader_epoch;
+  for (const SurveyedPartition& partition : survey.partitions)
+    for (const SurveyedEpoch& epoch : partition.epochs)
+      if (epoch.epoch > highest && epoch.start < partition.end) co_return true;
+  co_return survey.partitions.size() > there.partitions.size();
+}
+
+// The kept topic becomes a copy again.  If the source's has another name now, it makes room for a new copy.
+Task<LinkResult<>> follow_undeleted(MirrorPass& pass, const TopicImage& here, const std::string& name,
+                                    const SourceTopic& there) {
+  const auto has_own = co_await has_own_records(pass, here.id, there);
+  if (!has_own) co_return has_own.error();
+  if (*has_own) {
+    pass.report(LinkSeverity::error, "name-taken", here.name.name,
+                fmt::format("The source has undeleted {}, but {} has got records here. Save them, and delete it.", name,
+                            here.name.name));
+    co_return LinkResult<>();
+  }
+  // A new copy would get the remote segments of this one, while they are being deleted.
+  const bool is_renamed = pass.names.topic(name) != here.name.name;
+  if (is_renamed && kind_of_log(*pass.context.image(), here.name.name, false) == StateKind::tiered_records) {
+    pass.report(LinkSeverity::error, "name-taken", here.name.name,
+                fmt::format("The source has undeleted {} as {}. Delete it here, and undelete it with the same name.",
+                            here.name.name, name));
+    co_return LinkResult<>();
+  }
+  LinkChange adoption, deletion;
+  adoption.copies.push_back({.topic = here.name.name,
+                             .topic_id = here.id,
+                             .source_topic = pass.names.to_source(here.name.name),
+                             .source_id = there.id,
+                             .adopts = true});
+  deletion.deleted_copies.push_back(here.id);
+  auto done = co_await pass.commit(std::move(adoption));
+  if (done && is_renamed) done = co_await pass.commit(std::move(deletion));
+  if (done) log_info("Following an undeleted topic", field("link", pass.link.name), field("source_topic", name));
+  co_return done;
+}
+
+Task<LinkResult<>> follow_all_undeleted(MirrorPass& pass) {
+  const MetadataImagePtr image = pass.context.image();
+  const ConfigMap& items = mirrored_items(*image, pass.link.name);
+  std::set<Uuid> kept;
+  LinkChange change;
+  for (auto at = items.lower_bound(kKeptCopyItem); at != items.end() && at->first.starts_with(kKeptCopyItem); ++at) {
+    const auto id = Uuid::parse(at->first.substr(kKeptCopyItem.size()));
+    if (id && image->topics.find(pass.names.topic_id(*id)) != nullptr && !find_copy(*image, pass.names.topic_id(*id)))
+      kept.insert(*id);
+    else if (change.mirrored.size() < LinkChange::kTopicsMax && !(id && has_deletion(*image, pass.names.topic_id(*id))))
+      change.mirrored[at->first] = false;
+  }
+  LinkResult<> done;
+  if (!change.mirrored.empty()) done = co_await pass.commit(std::move(change));
+  for (const auto& [name, there] : pass.layout.topics) {
+    if (!done || kept.empty()) break;
+    if (there.error == ErrorCode::NONE && !there.partitions.empty() && kept.contains(there.id) &&
+        pass.names.topic(name))
+      done = co_await follow_undeleted(pass, *image->topics.find(pass.names.topic_id(there.id)), name, there);
+  }
   co_return done;
 }
 
@@ -60,6 +134,10 @@ bool is_other_topic(const SourceTopic& there, const TopicCopy& copy, const Topic
 }
 
 Task<LinkResult<>> mirror_deletions(MirrorPass& pass) {
+  if (!pass.is_dry && !pass.is_reversing()) {
+    const auto followed = co_await follow_all_undeleted(pass);
+    pass.note(followed);
+  }
   const MetadataImagePtr image = pass.context.image();
   const std::vector<TopicCopy> copies = copies_of(*image, pass.link.name);
   std::vector<TopicCopy> missing;

@@ -8,6 +8,9 @@
 #include "server/config/keys/client_keys.h"
 #include "server/config/keys/key_table.h"
 #include "server/metadata/image/topic_rules.h"
+#include "server/metadata/links/link_configs.h"
+#include "server/metadata/state/deletions.h"
+#include "server/metadata/state/protections.h"
 #include "server/tenancy/tenant/setting_changes.h"
 #include "wire/base/java_integer.h"
 
@@ -91,6 +94,9 @@ bool TopicMirror::can_follow(Pair& pair) {
     return refuse(change, "limit", "a leader epoch is too high.");
   if (pair.here == nullptr) {
     if (const auto why = topic_name_problem(change.topic)) return refuse(change, "invalid-name", *why);
+    if (has_deletion(*image_, change.topic_id) &&
+        mirrored_items(*image_, pass_.link.name).contains(std::string(kKeptCopyItem) + change.source_id.to_string()))
+      return refuse(change, "name-taken", "its kept copy was deleted here. Undelete that with this name, or purge it.");
     if (image_->topics.find(change.topic_id) == nullptr) return true;
     return refuse(change, "name-taken", "another topic here has its id.");
   }
@@ -206,7 +212,9 @@ Task<LinkResult<>> TopicMirror::follow(std::vector<Pair> pairs, std::vector<std:
     if (settings != described->end()) plan_settings(pair, settings->second);
     if (pair.here != nullptr && pair.change.configs) {
       Restrictions restrictions;
-      add_restrictions(copied_settings(*image_, pair.change.topic), pair.change, restrictions);
+      const bool is_of_tenant =
+          pass_.moves_tenant() || (carries_tenants(pass_.link) && !owner_prefix_of(pair.change.topic).empty());
+      if (!is_of_tenant) add_restrictions(copied_settings(*image_, pair.change.topic), pair.change, restrictions);
       const auto prepared = co_await pass_.prepare_to_replace(std::move(restrictions));
       if (!prepared) pair.change.configs.reset();
       pass_.note(prepared);

@@ -55,8 +55,11 @@ class TopicMirror {
   std::set<std::string> dropped_keys_;
 };
 
+// Begins the mirrored item by which a link notes the source's id of a topic whose copy it has kept.
+inline constexpr std::string_view kKeptCopyItem = "K";
+
 // Deletes or releases the copies of topics that the source has certainly deleted, and reports the other copies that
-// have no topic any more.
+// have no topic any more.  A released copy follows again if its topic is undeleted.
 Task<LinkResult<>> mirror_deletions(MirrorPass& pass);
 
 // Returns whether a topic of the source is another one than that of the copy.

@@ -31,7 +31,8 @@ class LinkNames {
   std::optional<std::string> topic(std::string_view source) const;
   std::optional<std::string> group(std::string_view source) const;
   std::optional<std::string> transactional_id(std::string_view source) const;
-  Uuid topic_id(const Uuid& source) const;  // Zero stays zero.
+  std::optional<std::string> renamed(std::string_view source) const;  // Ignores the filters.
+  Uuid topic_id(const Uuid& source) const;                            // Zero stays zero.
 
   // These take a stored name of this cluster.
   bool has_topic(std::string_view stored) const;
@@ -54,8 +55,6 @@ class LinkNames {
   const std::string& source_prefix() const { return source_prefix_; }
 
  private:
-  std::optional<std::string> renamed(std::string_view source) const;
-
   std::string prefix_;
   std::string source_prefix_;
   LinkFilter topics_;

@@ -185,6 +185,19 @@ std::vector<LinkedMember> LinkedState::members() const {
   return found;
 }
 
+std::map<std::string, std::size_t> LinkedState::offset_hashes() const {
+  std::map<std::string, std::size_t> hashes;
+  for (const StateSection* const section : table_.sections(FollowedTopic::groups)) {
+    for (const std::string_view id : section->names()) {
+      std::vector<LinkedMember> members;
+      add_all_members(*section, id, members);
+      for (const auto& [key, entry] : section->entries_of(id, EntryKey::kOffset))
+        if (members.empty()) hashes[std::string(id)] += std::hash<std::string>()(entry.value);
+    }
+  }
+  return hashes;
+}
+
 std::vector<LinkedSharePartition> LinkedState::share_partitions() const {
   std::vector<LinkedSharePartition> found;
   for (const auto& [key, entry] : newest_entries(table_, FollowedTopic::shares)) {

@@ -61,8 +61,9 @@ class LinkedState {
 
   std::size_t group_count() const;
   std::vector<std::string> group_ids() const;
-  LinkedGroup group(std::string_view id) const;  // Empty for an unknown one.
-  std::vector<LinkedMember> members() const;     // Includes those that have to join again.
+  LinkedGroup group(std::string_view id) const;              // Empty for an unknown one.
+  std::vector<LinkedMember> members() const;                 // Includes those that have to join again.
+  std::map<std::string, std::size_t> offset_hashes() const;  // By group.  Only of those that have no members.
   std::vector<LinkedSharePartition> share_partitions() const;
 
   std::size_t transaction_count() const;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "server/metadata/links/link_configs.h"
+#include "server/metadata/state/state_catalog.h"
 
 namespace muir::server {
 
@@ -40,6 +41,7 @@ bool is_kept_in_copies(std::string_view key) { return key.ends_with(".replicatio
 
 void write_link_configs(const MetadataImage& image, const ConfigResource& resource, const DynamicConfigs& wanted,
                         RecordBatch& records) {
+  CHECK(kind_of(resource));
   const DynamicConfigs& existing = image.configs.of(resource);
   ConfigChange change{resource, {}};
   for (const auto& [key, value] : wanted)

@@ -9,6 +9,7 @@
 #include "server/metadata/image/topic_rules.h"
 #include "server/metadata/links/deletion_calls.h"
 #include "server/metadata/state/protections.h"
+#include "server/metadata/state/state_catalog.h"
 #include "wire/schema/topic_record.h"
 
 namespace muir::server {
@@ -156,6 +157,9 @@ LinkResult<> write_deletion_change(const DecideContext& context, const DeletionC
   if (!change.file_defaults.empty()) write_file_defaults(context, change, records);
   for (const Uuid& id : change.purged)
     if (image.topics.find(id) == nullptr) remove_note(image, id, records);
+  if (!change.removed_prefix.empty())
+    for (const ConfigResource& resource : resources_left_of(image, change.removed_prefix))
+      write_link_configs(image, resource, {}, records);
   for (const Uuid& id : change.ended) {
     auto note = find_deletion(image, id);
     if (note && note->commits.emplace(change.producer_id, change.is_commit).second) write_note(image, *note, records);

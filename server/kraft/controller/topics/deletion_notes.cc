@@ -5,7 +5,9 @@
 #include "server/kraft/controller/configs/link_rules.h"
 #include "server/kraft/controller/configs/retention_settings.h"
 #include "server/kraft/quorum/log/metadata_batch.h"
+#include "server/metadata/state/internal_topics.h"
 #include "server/metadata/state/protections.h"
+#include "server/metadata/state/schema_losses.h"
 #include "server/metadata/state/system_topics.h"
 
 namespace muir::server {
@@ -42,6 +44,11 @@ void write_note(const MetadataImage& image, const DeletionNote& note, RecordBatc
 }
 
 void note_deleted_topic(const DecideContext& context, const TopicImage& topic, RecordBatch& records) {
+  if (const std::string prefix(owner_prefix_of(topic.name.name)); topic.name.name == prefix + kSchemasTopic) {
+    DynamicConfigs losses = context.image().configs.of(schema_losses_resource(prefix));
+    losses["deletion"] = new_schema_loss(context.new_uuid());
+    write_link_configs(context.image(), schema_losses_resource(prefix), losses, records);
+  }
   if (context.settings.undelete_retention_ms > 0 && find_system_topic(topic.name.name) == nullptr)
     return write_note(context.image(), note_about(context, topic, context.request.sender().name), records);
   remove_note(context.image(), topic.id, records);

@@ -13,6 +13,7 @@
 #include "server/metadata/calls/link_json.h"
 #include "server/metadata/image/topic_rules.h"
 #include "server/metadata/links/link_configs.h"
+#include "server/metadata/links/state_calls.h"
 #include "server/metadata/state/protections.h"
 #include "server/metadata/state/system_topics.h"
 #include "wire/schema/producer_ids_record.h"
@@ -61,7 +62,9 @@ class LinkDecider {
     if (link.version > 0) write_link_configs(image(), link_resource(link.name), to_configs(link), pending_);
     write_mirrored(link, change);
     write_marks(link, change);
-    LinkResult<> done = raise_producer_ids(link, change);
+    LinkResult<> done = write_state(change);
+    if (done) done = raise_producer_ids(link, change);
+    if (!change.copies.empty() || !change.deleted_copies.empty()) ignore_copied_protections();
     for (const Uuid& id : change.deleted_copies)
       if (done && is_copy_of(link, id)) done = remove(id);
     for (const CopyChange& copy : change.copies)
@@ -115,6 +118,36 @@ class LinkDecider {
     for (std::size_t i = 0; link.phase == LinkPhase::retired && i < kRemovalsMax && !items.empty(); ++i)
       items.erase(items.begin());
     write_link_configs(image(), mirror_resource(link.name), items, pending_);
+  }
+
+  LinkResult<> write_state(const LinkChange& change) {
+    constexpr std::size_t kTextBytesMax = 1'000;
+    for (const auto& [name, values] : change.state) {
+      const ConfigResource resource{ConfigResourceType::TOPIC, name};
+      const auto kind = is_link_resource(resource) ? kind_of(resource) : std::nullopt;
+      if (!kind || row_of(*kind).standby != OnStandby::follows) return LinkError{"A link cannot set this state.", true};
+      ConfigMap configs = image().configs.of(resource);
+      for (const auto& [key, value] : values) {
+        if (name.size() + key.size() + value.value_or("").size() > kTextBytesMax)
+          return LinkError{"A value is too long for the metadata log.", true};
+        configs.erase(key);
+        if (value) configs.emplace(key, *value);
+      }
+      write_link_configs(image(), resource, configs, pending_);
+    }
+    return {};
+  }
+
+  // The source has already applied them to what a link copies.  Only the state of this decision changes.
+  void ignore_copied_protections() {
+    RecordBatch removals = RecordBatch::unlimited();
+    for (const ConfigResource& resource : resources_with_mark(image(), kProtectedMark)) {
+      ConfigMap own = image().configs.of(resource);
+      std::erase_if(own, [](const auto& one) { return one.second.ends_with(kCopiedAuthor); });
+      write_link_configs(image(), resource, own, removals);
+    }
+    MetadataChanges unused;
+    for (const OwnedBytes& frame : removals.frames()) std::ignore = state_.apply(frame, image().last_offset, unused);
   }
 
   LinkResult<> raise_producer_ids(const LinkRecord& link, const LinkChange& change) {

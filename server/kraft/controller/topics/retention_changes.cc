@@ -8,6 +8,7 @@
 #include "server/kraft/controller/topics/deletion_notes.h"
 #include "server/kraft/quorum/log/metadata_batch.h"
 #include "server/metadata/state/protections.h"
+#include "server/metadata/state/state_catalog.h"
 #include "wire/base/java_integer.h"
 
 namespace muir::server {
@@ -20,7 +21,7 @@ struct LoweredDefaults {
   std::string next_topic;
 };
 
-ConfigResource lowering_resource() { return {ConfigResourceType::TOPIC, "@lowering"}; }
+ConfigResource lowering_resource() { return {ConfigResourceType::TOPIC, std::string(kLoweringMark)}; }
 
 LoweredDefaults read_lowered_defaults(const MetadataImage& image) {
   LoweredDefaults lowered;

@@ -1,0 +1,202 @@
+"""Applies the features that copy or remove state, and compares each kind with its cell in docs/reference/state.md."""
+
+import contextlib
+import pathlib
+import re
+import secrets
+import tempfile
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any
+
+from harness.commands import must_muir, try_muir
+from harness.paths import ROOT
+from harness.polling import eventually, last_result
+from operations.state.probes import PROBES, SEEN_THROUGH, WITHOUT_PROBE, Probe, create_topics
+from operations.state.sites import TENANT, Owner, Site
+
+State = dict[tuple[str, int, bool], Any]  # By row, probe and owner.
+KEPT = {"follows", "at promotion", "returns", "needs the key", "stays"}
+LOST = "**lost**"
+
+
+def read_catalog() -> dict[str, dict[str, str]]:
+    """Returns the cells by column and row."""
+    page = (ROOT / "docs/reference/state.md").read_text(encoding="utf-8").split("generated below")[1]
+    head, _, *rows = ([cell.strip() for cell in line.strip("|").split("|")] for line in page.splitlines() if line.startswith("|"))
+    assert {row[0] for row in rows} == {*PROBES, *SEEN_THROUGH, *WITHOUT_PROBE}, "each row needs a probe"
+    return {column: {row[0]: row[index] for row in rows} for index, column in enumerate(head)}
+
+
+class Host:
+    """The production cluster of one host, through all its moves."""
+
+    def __init__(self, stack: contextlib.ExitStack) -> None:
+        self.stack, self.catalog = stack, read_catalog()
+        self.root = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="state-")))
+        self.step = 0
+        self.site = Site(self.root, "first").start(stack)
+        self.site.add_tenant()
+        self.owners = [Owner(self.site, is_tenant) for is_tenant in (False, True)]
+        for owner in self.owners:
+            create_topics(owner)
+        self.change_all()
+
+    def probes(self, rows: Sequence[str] = tuple(PROBES)) -> Iterator[tuple[tuple[str, int, bool], Probe, Owner]]:
+        for row in rows:
+            for index, probe in enumerate(PROBES[row]):
+                for owner in self.owners:
+                    if probe.for_tenant in (None, owner.is_tenant):
+                        yield (row, index, owner.is_tenant), probe, owner
+
+    def change_all(self) -> State:
+        self.step += 1
+        for _, probe, owner in self.probes():
+            probe.change(owner, self.step)
+        return {key: probe.read(owner) for key, probe, owner in self.probes()}
+
+    def move_to(self, site: Site) -> None:
+        self.site = site
+        for owner in self.owners:
+            owner.site = site
+
+    def rows_with(self, column: str, cells: set[str]) -> list[str]:
+        return [row for row in PROBES if self.catalog[column][row] in cells]
+
+    def expect(self, before: State, rows: Sequence[str]) -> None:
+        for key, probe, owner in self.probes(rows):
+            def attempt(probe: Probe = probe, owner: Owner = owner) -> Any:
+                with contextlib.suppress(AssertionError):
+                    return probe.read(owner)
+                return None
+
+            def holds(found: Any, key: Any = key, probe: Probe = probe) -> bool:
+                return found is not None and probe.holds(before[key], found)
+
+            assert holds(last_result(attempt, holds, 15)), f"{key}: {before[key]} has become {probe.read(owner)}"
+
+    def expect_losses(self, before: State, column: str, *announcements: str) -> None:
+        for key, probe, owner in self.probes(self.rows_with(column, {LOST})):
+            assert probe.read(owner) != before[key], f"{key} is not lost"
+            assert all(key[0] in " ".join(text.split()) for text in announcements), f"{key} is not announced: {announcements}"
+        for row in self.rows_with(column, KEPT):
+            assert not any(row in text for text in announcements), f"{row} is announced as lost: {announcements}"
+
+    def findings(self, rule: str) -> str:
+        return "".join(one["evidence"] for one in self.site.json("doctor")["findings"] if one["rule"] == rule)
+
+    def begin_standby(self) -> Site:
+        standby = Site(self.root, f"standby-{self.step}").start(self.stack)
+        standby.muir("link", "create", "standby", "--source", self.site.node.address, "--all-tenants",
+                     "--set", "refresh.interval.ms=200", "--set", "topics.delete.enable=false")
+        standby.muir("link", "status", "standby", "--wait")
+        return standby
+
+    def await_standby(self, standby: Site, state: State) -> None:
+        """A pass over the groups that finds a new one has begun after the last change.  The second shows that it has ended."""
+        primary = self.site
+        for number in range(2):
+            primary.muir("group", "reset-offsets", f"mark-{self.step}-{number}", "--topic", self.owners[0].names["configured"],
+                         "--to-offset", 0, "--execute")
+            count = len(primary.json("group", "list")["groups"])
+            eventually("the groups are copied", lambda count=count: standby.json("link", "status", "standby")["groups"] >= count)
+        self.move_to(standby)
+        self.expect(state, self.rows_with("standby", {"follows"}))
+        self.move_to(primary)
+
+    def lose_schemas(self) -> None:
+        for owner in self.owners:
+            owner.skips_ids = True
+
+    def fail_over(self, meanwhile: Callable[[Site], None] = lambda _: None) -> None:
+        standby = self.begin_standby()
+        meanwhile(standby)
+        state = self.change_all()
+        self.await_standby(standby, state)
+        check = standby.json("link", "check", "standby")
+        announced = [self.findings("not-on-standby"), " ".join(one["subject"] for one in check if one["code"] == "not-copied")]
+        self.site.node.kill()
+        report = standby.json("link", "failover", "standby", "--yes")
+        announced.append("; ".join(report["not_copied"]))
+        # The operator may have closed the primary by them.  No change of the tenant is undone.
+        assert all(re.fullmatch("The failover has undone .*item-.*", one) and TENANT not in one for one in report["warnings"]), report
+        self.move_to(standby)
+        self.expect(state, [row for row in self.rows_with("standby", KEPT) if row not in ("the operator's ACLs", "the operator's quotas")])
+        self.expect_losses(state, "standby", *announced)
+        standby.muir("link", "delete", "standby", "--yes")
+        self.lose_schemas()
+
+    def drill(self, standby: Site) -> None:
+        primary, before = self.site, self.change_all()
+        self.await_standby(standby, before)
+        standby.muir("link", "drill", "standby", "--yes")
+        during = self.change_all()
+        self.move_to(standby)
+        self.expect(during, self.rows_with("drill", {"follows"}))
+        self.expect(before, [row for row in self.rows_with("drill", {"waits"}) if row != "schemas"])
+        self.move_to(primary)
+        standby.muir("link", "drill", "standby", "--end", "--yes")
+
+    def undelete(self, standby: Site | None = None) -> None:
+        """The tiered and the compacted topics return under other names, and so without offsets."""
+        state = self.change_all()
+        for owner in self.owners:
+            for kind, name in list(owner.names.items()):
+                owner.muir("topic", "delete", name, "--yes")
+                if standby:
+                    eventually("the copy is released", lambda stored=owner.prefix + name: try_muir(
+                        "config", "set", "--topic", stored, "flush.ms=99999999", "-b", standby.node.address).returncode == 0)
+                owner.names[kind] = f"{kind}-{self.step}" if kind in ("tiered", "compacted") else name
+                owner.muir("topic", "undelete", name, "--as", owner.names[kind])
+                if standby and kind == "tiered":
+                    eventually("the link says what to do",
+                               lambda: "undelete it with the same name" in str(standby.json("link", "status", "standby")["problems"]))
+                    standby.muir("topic", "delete", owner.prefix + name, "--yes")
+                    standby.muir("topic", "undelete", owner.prefix + name, "--as", owner.prefix + owner.names[kind])
+        self.expect(state, [row for row in self.rows_with("undelete", KEPT) if row != "the offsets of groups"])
+
+    def rotate_key(self) -> None:
+        state = self.change_all()
+        file, key = self.root / "keys" / f"{TENANT}.key", secrets.token_hex(32) + "\n"
+        for text, line in ((file.read_text() + key, "line 2"), (key, "line 1")):
+            file.with_suffix(".new").write_text(text)
+            file.with_suffix(".new").replace(file)
+            eventually(f"the broker needs only {line}", lambda line=line: line in self.site.muir("tenant", "describe", TENANT))
+        self.expect(state, list(PROBES))
+
+    def restore(self) -> None:
+        state, old = self.change_all(), self.site
+        check = old.json("tiered", "check", *old.store_words())
+        assert not check["missing"] and not check["unlisted"], check
+        announced = [self.findings("not-in-store"), "; ".join(check["not_restored"])]
+        old.await_uploads(3)
+        new = Site(self.root, f"restored-{self.step}", old.store)
+        eventually("the pieces are uploaded", lambda: not any(
+            f"offsets of {owner.prefix}{name} " in " ".join(try_muir("tiered", "restore", *new.store_words()).stdout.split())
+            for owner in self.owners for name in ("_schemas", owner.names["compacted"])))
+        old.node.kill()
+        announced.append(must_muir("tiered", "restore", *new.store_words(), "--execute").rpartition("Not restored:")[2])
+        self.move_to(new.start(self.stack))
+        new.await_tenant()
+        self.expect(state, self.rows_with("restore", KEPT))
+        self.expect_losses(state, "restore", *announced)
+        new.muir("tiered", "take-over", *new.store_words(), "--execute", "--force")
+        self.lose_schemas()
+
+
+CARRIERS: dict[str, Callable[[Host], None]] = {
+    "failover": Host.fail_over,
+    "drill": lambda host: host.fail_over(host.drill),
+    "undelete-beside-standby": lambda host: host.fail_over(host.undelete),
+    "undelete": Host.undelete,
+    "rotation": Host.rotate_key,
+    "restore": Host.restore,
+}
+
+
+def carry(names: Sequence[str]) -> None:
+    with contextlib.ExitStack() as stack:
+        host = Host(stack)
+        for name in names:
+            print(f"  {name}", flush=True)
+            CARRIERS[name](host)
+        host.change_all()
