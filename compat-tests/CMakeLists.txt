@@ -1,7 +1,7 @@
 # The programs of the tests that look at the whole product.  Each test declares itself in its own file: see
 # harness/declared_tests.py, which ctest runs to find them.
 file(CONFIGURE OUTPUT declared_tests.cmake @ONLY CONTENT [[
-execute_process(COMMAND @Python3_EXECUTABLE@ -B @CMAKE_CURRENT_SOURCE_DIR@/harness/declared_tests.py @CMAKE_BINARY_DIR@
+execute_process(COMMAND "@Python3_EXECUTABLE@" -B "@CMAKE_CURRENT_SOURCE_DIR@/harness/declared_tests.py" "@CMAKE_BINARY_DIR@"
                 OUTPUT_VARIABLE tests COMMAND_ERROR_IS_FATAL ANY)
 cmake_language(EVAL CODE "${tests}")
 ]])

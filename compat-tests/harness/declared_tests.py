@@ -18,7 +18,7 @@ from collections.abc import Iterator
 HARNESS = pathlib.Path(__file__).resolve().parent
 TESTS, ROOT = HARNESS.parent, HARNESS.parent.parent
 BEGINNING = re.compile(r"^(?:#|//) test (\S+ \w+=.*(?:\n(?:#|//)   .*)*)", re.MULTILINE)
-DECLARATION = re.compile(r"(\S+) tier=(first|deep|rare) seconds=(\d+)(?: cpus=(1|2|all))?(?:: (.+))?")
+DECLARATION = re.compile(r"(\S+) tier=(first|deep|rare) seconds=([1-9]\d*)(?: cpus=(1|2|all))?(?:: (.+))?")
 TOP_BYTES = 4096
 PYTHON = "/usr/bin/python3" if pathlib.Path("/usr/bin/python3").exists() else sys.executable  # As environment.sh chooses.
 
@@ -26,12 +26,12 @@ PYTHON = "/usr/bin/python3" if pathlib.Path("/usr/bin/python3").exists() else sy
 def declarations(folder: pathlib.Path = TESTS) -> Iterator[tuple[pathlib.Path, str]]:
     for path in sorted(folder.rglob("*")):
         if path.suffix in ("", ".py", ".cc", ".java") and path.is_file():
-            with open(path, encoding="utf-8", errors="replace") as file:
-                yield from ((path, re.sub(r"\n\S+ +", " ", text)) for text in BEGINNING.findall(file.read(TOP_BYTES)))
+            with open(path, encoding="utf-8-sig", errors="replace") as file:
+                yield from ((path, re.sub(r"\n\S+ +", " ", text).strip()) for text in BEGINNING.findall(file.read(TOP_BYTES)))
 
 
 def for_ctest(path: pathlib.Path, declaration: str, build: str) -> str:
-    if not (parts := DECLARATION.fullmatch(declaration)):
+    if not (parts := DECLARATION.fullmatch(declaration)) or re.search(r"\{(?!(|broker|java|root|build)\})", declaration):
         raise SystemExit(f"{path}: cannot read `test {declaration}`.  {pathlib.Path(__file__).name} describes the form.")
     name, tier, seconds, cpus, command = parts.groups()
     itself = [PYTHON, str(path)] if path.suffix == ".py" else [str(path)]
@@ -46,5 +46,14 @@ def for_ctest(path: pathlib.Path, declaration: str, build: str) -> str:
             f"set_tests_properties({name} PROPERTIES {' '.join(f'{key} [==[{value}]==]' for key, value in properties.items())})")
 
 
+def all_for_ctest(build: str, folder: pathlib.Path = TESTS) -> Iterator[str]:
+    files: dict[str, pathlib.Path] = {}
+    for path, declaration in declarations(folder):
+        if (name := declaration.split()[0]) in files:
+            raise SystemExit(f"{path}: the test {name} is already declared in {files[name]}")
+        files[name] = path
+        yield for_ctest(path, declaration, build)
+
+
 if __name__ == "__main__":
-    print("\n".join(for_ctest(path, declaration, sys.argv[1]) for path, declaration in declarations()))
+    print("\n".join(all_for_ctest(sys.argv[1])))

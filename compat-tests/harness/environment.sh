@@ -1,5 +1,6 @@
 # Sets where the Python scripts of compat-tests find their modules.  ./dev and the shell runners source this file, and
 # compat-tests/CMakeLists.txt sets the same for ctest.  wire/generator has the parser of the schemas.
+unset CDPATH  # It would make cd print.
 PYTHONPATH=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && echo "$PWD/compat-tests:$PWD/wire/generator")
 export PYTHONPATH
 # The system's Python comes first, if there is one.  The tests start it very often, and that of a version manager

@@ -25,10 +25,11 @@ def targets_of(test: dict[str, Any], build: pathlib.Path) -> set[str]:
 
 
 def main(preset: str, *selection: str) -> None:
-    shown = subprocess.run(["ctest", "--preset", preset, *selection, "--show-only=json-v1"], check=True,
-                           stdout=subprocess.PIPE).stdout
+    shown = subprocess.run(["ctest", "--preset", preset, *selection, "--show-only=json-v1"], check=False, stdout=subprocess.PIPE)
+    if shown.returncode != 0:
+        sys.exit(shown.returncode)  # ctest has printed the reason.
     build = pathlib.Path("build" if preset == "release" else f"build/{preset}").resolve()
-    needed = set().union(*(targets_of(test, build) for test in json.loads(shown)["tests"]))
+    needed = set().union(*(targets_of(test, build) for test in json.loads(shown.stdout)["tests"]))
     for target in sorted(needed):
         print(target)
 

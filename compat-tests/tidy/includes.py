@@ -41,7 +41,7 @@ def check_file(path, text, libraries):
     for quote, target in INCLUDE.findall(text):
         if ASIO.match(target) and not (folder in ASIO_FOLDERS and path.suffix == ".cc"):
             yield f"{path}: includes {target}; Asio belongs to the .cc files of {', '.join(sorted(ASIO_FOLDERS))}"
-        if quote == "<":
+        if library_of(target, libraries) is None and quote == "<":
             continue
         if library_of(target, libraries) is None:
             yield f'{path}: includes "{target}", which is not spelled from the root'

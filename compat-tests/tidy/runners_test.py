@@ -10,7 +10,7 @@ import tempfile
 import unittest
 
 from changes import affected
-from harness.declared_tests import declarations, for_ctest
+from harness.declared_tests import all_for_ctest, declarations, for_ctest
 from harness.paths import ROOT
 from source_tree import Library
 
@@ -55,6 +55,15 @@ class Runners(unittest.TestCase):
                                       ("ecosystem", "scenarios\n", 77), ("cluster faults", "cluster faults\n", 0)]:
             done = self.shell(f"run-suites {words}")
             self.assertEqual((done.stdout, done.returncode), (output, status))
+
+    def test_a_wrong_or_repeated_declaration_names_its_file(self) -> None:
+        (folder := self.tree / "declared").mkdir()
+        (folder / "a.py").write_text("\ufeff# " + "test one tier=deep seconds=9 \n")
+        self.assertEqual(len(list(all_for_ctest("build", folder))), 1)
+        for text in "one tier=deep seconds=9", "two tier=deep seconds=0", "two tier=deep seconds=9: {foo}":
+            (folder / "b.py").write_text(f"# test {text}\n")
+            with self.assertRaisesRegex(SystemExit, "b.py: "):
+                list(all_for_ctest("build", folder))
 
     def test_ci_fails_on_a_skip_that_is_not_listed(self) -> None:
         (self.tree / "run.xml").write_text('<testsuite><testcase name="a/b" time="1"><skipped/></testcase></testsuite>')
