@@ -99,6 +99,17 @@ class Topic(RegistryCase):
         eventually("the registration", lambda: registry.try_add("b", '"long"')[0] == 200)
         self.assertEqual([registry.get(f"/schemas/ids/{n}/schema") for n in (1, 2)], ["int", "long"])
 
+    def test_the_ids_of_a_purged_topic_are_never_reused(self) -> None:
+        registry, given = self.start(1), []
+        for _ in range(3):
+            eventually("the registration", lambda: registry.try_add("a", '"int"')[0] == 200)
+            given.append(registry.get("/subjects/a/versions/1")["id"])
+            eventually("the protection", lambda: "_schemas" in self.muir("topic", "protected"))
+            self.muir("topic", "unprotect", "_schemas")
+            self.muir("topic", "delete", "_schemas", "--yes")
+            eventually("the deletion", lambda: registry.call("GET", "/subjects") == (200, []))
+        self.assertEqual((given[0], len(set(given))), (1, 3))
+
     def test_a_failed_creation_names_its_setting(self) -> None:
         self.fails(self.start(1, {"offsets.topic.replication.factor": "3"}).try_add("s", '"int"'), 50001, "replication.factor")
 

@@ -4,6 +4,7 @@
 
 import contextlib
 import copy
+import itertools
 import threading
 import unittest
 from collections.abc import Callable, Iterator
@@ -103,6 +104,18 @@ class Proof(unittest.TestCase):
             with repeating(lambda: proxied.produce("orders", [b"forwarded"])):
                 self.assertIn("direct-writer:orders", linked.try_link("switch", "--yes", "--watch", "2000").stdout)
         with repeating(lambda: proxied.produce("orders", [b"forwarded"])):
+            linked.switch()
+
+    def test_a_direct_reader_without_membership_shows_by_its_commits(self) -> None:
+        linked = self.enterContext(Linked(proxies=1))
+        linked.source.create_topic("orders")
+        offsets, proxied = itertools.count(), through_proxy(linked)
+        commit(linked.source, "job", "orders", next(offsets))
+        linked.create()
+        linked.wait_until_switchable()
+        with repeating(lambda: commit(linked.source, "job", "orders", next(offsets))):
+            self.assertIn("direct-member:job", linked.try_link("switch", "--yes", "--watch", "2000").stdout)
+        with repeating(lambda: commit(proxied, "job", "orders", next(offsets))):
             linked.switch()
 
     def test_waves_with_only_a_filter_for_topics(self) -> None:

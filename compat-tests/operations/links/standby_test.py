@@ -132,6 +132,29 @@ class Standby(unittest.TestCase):
         self.assertEqual((m.acls(standby), m.quotas(standby)), ({("alice", "orders")}, {}))
         standby.produce("orders", [b"three"])
 
+    def test_a_new_link_after_a_failover_is_a_full_standby(self) -> None:
+        linked = self.start(source_settings=m.AUTHORIZER, destination_settings=m.AUTHORIZER)
+        source, standby = linked.source, linked.destination
+        m.add_acl(source, "alice", "orders")
+        producer = Producer(source, "shop")
+        producer.send("orders")
+        self.assertFalse(producer.end())
+        m.becomes(lambda: m.acls(standby), {("alice", "orders")})
+        linked.wait_for_status(lambda status: status["transactions"] == 1)
+        linked.link("failover", "--yes")
+        linked.link("delete", "--yes")
+        m.delete_topic(standby, "orders")
+        linked.name = "again"
+        linked.create(STANDBY)
+        linked.wait_until_switchable()
+        m.remove_acls(source, "orders")
+        m.becomes(lambda: m.acls(standby), set())
+        producer.send("orders")
+        linked.switch()
+        producer.side = standby
+        self.assertFalse(producer.end())
+        await_log(standby, "orders", "rrrCrC")
+
     def test_the_report_names_a_topic_that_was_created_again(self) -> None:
         linked = self.start()
         linked.source.create_topic("balances")

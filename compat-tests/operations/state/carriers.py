@@ -72,7 +72,7 @@ class Host:
             def holds(found: Any, key: Any = key, probe: Probe = probe) -> bool:
                 return found is not None and probe.holds(before[key], found)
 
-            assert holds(last_result(attempt, holds, 15)), f"{key}: {before[key]} has become {probe.read(owner)}"
+            assert holds(last_result(attempt, holds)), f"{key}: {before[key]} has become {probe.read(owner)}"
 
     def expect_losses(self, before: State, column: str, *announcements: str) -> None:
         for key, probe, owner in self.probes(self.rows_with(column, {LOST})):
@@ -86,9 +86,7 @@ class Host:
 
     def begin_standby(self) -> Site:
         standby = Site(self.root, f"standby-{self.step}").start(self.stack)
-        standby.muir("link", "create", "standby", "--source", self.site.node.address, "--all-tenants",
-                     "--set", "refresh.interval.ms=200", "--set", "topics.delete.enable=false")
-        standby.muir("link", "status", "standby", "--wait")
+        standby.follow(self.site)
         return standby
 
     def await_standby(self, standby: Site, state: State) -> None:
@@ -167,7 +165,7 @@ class Host:
         state, old = self.change_all(), self.site
         check = old.json("tiered", "check", *old.store_words())
         assert not check["missing"] and not check["unlisted"], check
-        announced = [self.findings("not-in-store"), "; ".join(check["not_restored"])]
+        announced = [self.findings("not-in-store"), "; ".join(one for one in check["not_restored"] if "not complete" not in one)]
         old.await_uploads(3)
         new = Site(self.root, f"restored-{self.step}", old.store)
         eventually("the pieces are uploaded", lambda: not any(

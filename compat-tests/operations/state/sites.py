@@ -48,6 +48,11 @@ class Site:
         self.muir("tenant", "create", TENANT, "--set", f"listeners={TENANT_LISTENER}", "--set", "encryption=true",
                   "--set", "super.users=User:ANONYMOUS")
 
+    def follow(self, primary: "Site") -> None:
+        self.muir("link", "create", "standby", "--source", primary.node.address, "--all-tenants",
+                  "--set", "refresh.interval.ms=200", "--set", "topics.delete.enable=false")
+        self.muir("link", "status", "standby", "--wait")
+
     def await_tenant(self) -> None:
         eventually("the tenant is loaded", lambda: self.side.try_muir("tenant", "describe", TENANT).returncode == 0)
 

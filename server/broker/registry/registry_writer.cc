@@ -53,7 +53,7 @@ BrokerServices& RegistryWriter::broker() const { return services_.get<BrokerServ
 Task<RegistryResult<>> RegistryWriter::create_topic(std::string topic) {
   if (!deletions_of(*services_.metadata.image(), topic).empty())
     co_return RegistryError{RegistryCode::not_permitted,
-                            "The topic _schemas was deleted, and a new one would give its ids to other schemas. Run "
+                            "The topic _schemas was deleted, and a new one could not decode the existing records. Run "
                             "`muir topic undelete _schemas`, or create it with cleanup.policy=compact to begin again"};
   NewSystemTopic wanted{
       .name = topic,

@@ -15,6 +15,7 @@ constexpr int kPiecesPerTurn = 16;
 constexpr std::int64_t kChainSlackBytes = 64 << 10;
 constexpr std::int64_t kChainRenewalMs = 24LL * 3600 * 1000;
 constexpr int kIntervalsPerSweep = 12;
+constexpr std::uint64_t kRoundsPerListing = 144;  // Somebody may have removed a piece.
 
 struct ReadPiece {
   bool begins_chain = false;
@@ -172,17 +173,19 @@ Task<storage::StoreResult<>> PieceUploader::find_chains(const Work& work, Log& l
   };
   const auto listed = co_await with_store(list);
   if (!listed) co_return listed;
+  const std::int64_t visited_ms = log.visited_ms;
+  const Offset known_end = log.chain.end();
   log = {.leader_epoch = work.leader_epoch, .former = std::move(found[{work.key.topic_id, work.key.partition}])};
   if (log.former.empty()) co_return listed;
   log.chain = std::move(log.former.back());
   log.former.pop_back();
-  log.visited_ms = log.chain.pieces.back().modified_ms;
+  log.visited_ms = log.chain.end() == known_end ? visited_ms : log.chain.pieces.back().modified_ms;
   co_return listed;
 }
 
 Task<storage::StoreResult<bool>> PieceUploader::upload_some(const Work& work, Log& log) {
   if (!context_.broker.may_upload(work.topic, UINT64_MAX)) co_return false;
-  if (log.leader_epoch != work.leader_epoch) {
+  if (log.leader_epoch != work.leader_epoch || round_ % kRoundsPerListing == 0) {
     const auto found = co_await find_chains(work, log);
     if (!found) co_return found.error();
   }

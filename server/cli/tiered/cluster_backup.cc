@@ -71,6 +71,7 @@ storage::StoreResult<std::vector<ClusterBackup>> ClusterBackup::find_all(const T
     ClusterBackup& backup = all.emplace_back();
     backup.lineage = folder;
     backup.objects = names;
+    for (const std::string& name : names) backup.chains.add(name);
     const auto implies_summary = [](const std::string& name) {
       return name == "cluster" || name.starts_with("secrets-");
     };
@@ -85,7 +86,6 @@ storage::StoreResult<std::vector<ClusterBackup>> ClusterBackup::find_all(const T
 storage::StoreResult<> ClusterBackup::load_details(const TieredStore& store, const std::string& key_file) {
   constexpr std::string_view kOffsets = "offsets-";
   for (const std::string& name : objects) {
-    chains.add(name);
     const auto index =
         name.starts_with(kOffsets) ? parse_java_integer<std::int32_t>(name.substr(kOffsets.size())) : std::nullopt;
     if (!index && !name.starts_with("logs-")) continue;

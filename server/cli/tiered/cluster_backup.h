@@ -24,7 +24,7 @@ struct ClusterBackup {
     Offset end{0};
   };
 
-  // Reads the topics and settings of each cluster in the store.  Blocks.
+  // Reads the topics, settings and chains of each cluster in the store.  Blocks.
   static storage::StoreResult<std::vector<ClusterBackup>> find_all(const TieredStore& store);
   // Reads the rest.  `key_file` may be empty.  Blocks.
   storage::StoreResult<> load_details(const TieredStore& store, const std::string& key_file);

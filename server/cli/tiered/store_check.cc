@@ -166,11 +166,14 @@ class StoreCheck {
 
   storage::StoreResult<> read_store() {
     if (auto read = read_owner_and_state(); !read) return read;
-    const auto backups = ClusterBackup::find_all(store_);
+    auto backups = ClusterBackup::find_all(store_);
     if (!backups) return backups.error();
-    for (const ClusterBackup& other : *backups)
-      for (const auto& [id, topic] : other.topics)
-        if (found_.claim && other.lineage != found_.claim->lineage) shared_topics_.insert(id);
+    for (ClusterBackup& one : *backups) {
+      if (found_.claim && one.lineage == found_.claim->lineage)
+        backup_ = std::move(one);
+      else if (found_.claim)
+        for (const auto& [id, topic] : one.topics) shared_topics_.insert(id);
+    }
     const TieredProgress progress = [this](std::string_view text) { cluster_.report_progress(text); };
     std::set<std::string> prefixes{store_.key_prefix};
     for (const auto& [key, known] : partitions_) {
@@ -296,10 +299,23 @@ class StoreCheck {
     }
   }
 
-  // A broker of an earlier release does not tell them.
+  // A broker of an earlier release does not tell the kinds.
   void add_losses() {
     const auto losses = operations::LinkClient(cluster_).losses();
-    found_.report["not_restored"] = to_link_json(losses ? losses->lost.by_restore : std::vector<std::string>());
+    std::vector<std::string> lost = losses ? losses->lost.by_restore : std::vector<std::string>();
+    const bool lacks_key = std::ranges::count(lost, muir::server::row_of(StateKind::compacted_records).name) > 0;
+    for (const auto& [id, topic] : backup_.topics) {
+      const StateKind kind = kind_of_log(backup_.image, topic.name, false);
+      if (kind != StateKind::schemas && (kind != StateKind::compacted_records || lacks_key)) continue;
+      for (PartitionId index{0}; index.value < topic.partitions && names_.contains(id); ++index.value) {
+        const auto is_whole = [](const PieceChain& one) {
+          return one.is_complete() && one.usable().size() == one.pieces.size();
+        };
+        if (ends_.of({names_.at(id), index.value}) > 0 && std::ranges::none_of(backup_.chains[{id, index}], is_whole))
+          lost.push_back(fmt::format("all records of {}-{}, whose upload is not complete", topic.name, index.value));
+      }
+    }
+    found_.report["not_restored"] = to_link_json(lost);
   }
 
   void judge_segments() {
@@ -355,6 +371,7 @@ class StoreCheck {
   std::map<std::string, KnownSegment> known_;  // Has the keys of the inventory.
   StoreInventory inventory_;
   std::set<Uuid> changed_;
+  ClusterBackup backup_;
   std::vector<std::string> selected_;
   std::map<Uuid, std::string> names_;  // An undelete can have changed them.
   std::set<Uuid> shared_topics_;       // Another cluster in the store has these ids too.

@@ -62,6 +62,13 @@ TEST_F(CatchUpOfABroker, EndsWhenEachReplicaHasBeenInSyncOnce) {
   EXPECT_EQ(to_copy(), 0U);
 }
 
+TEST_F(CatchUpOfABroker, DoesNotWaitForAReplicaWhileItsKeyIsMissing) {
+  set(partition(0, 1, {1, 3}));
+  catch_up_.begin(image_);
+  EXPECT_EQ(catch_up_.replicas_to_copy(image_, [](std::string_view) { return true; }), 0U);
+  EXPECT_EQ(to_copy(), 1U);
+}
+
 TEST_F(CatchUpOfABroker, IgnoresReassignmentsAndLaterPartitions) {
   auto moving = partition(0, 1, {1, 3});
   moving.adding_replicas = {2};

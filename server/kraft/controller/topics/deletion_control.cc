@@ -98,6 +98,8 @@ LinkResult<> write_return(const DecideContext& context, const TopicReturn& wante
   if (context.state.colliding_names.find(unify_collision_chars(wanted.name)) != nullptr)
     return LinkError{fmt::format("The name {} collides with another topic. Choose one with --as.", wanted.name), true};
   continue_note(context, *note, records);
+  if (!note->is_of_records() && wanted.name == note->topic)
+    note_lost_schemas(image, wanted.name, wanted.id, false, records);
   // The retention may have been raised before the records were removed.
   if (const TopicImage* const source = image.topics.find(note->source_id))
     note->set_former_retention(RetentionSettings(context).highest(*source).at_least(note->former_retention()));

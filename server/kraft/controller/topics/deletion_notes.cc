@@ -43,12 +43,20 @@ void write_note(const MetadataImage& image, const DeletionNote& note, RecordBatc
   write_link_configs(image, deletion_index_resource(note.id), {{"topic", note.topic}}, records);
 }
 
+// The number comes from the topic's id, so an undelete can take it back.
+void note_lost_schemas(const MetadataImage& image, const std::string& topic, const Uuid& id, bool is_lost,
+                       RecordBatch& records) {
+  const std::string prefix(owner_prefix_of(topic));
+  if (topic != prefix + kSchemasTopic) return;
+  DynamicConfigs losses = image.configs.of(schema_losses_resource(prefix));
+  const std::uint32_t before = parse_schema_loss(losses["deletions"]), number = parse_schema_loss(new_schema_loss(id));
+  losses["deletions"] = std::to_string(is_lost ? before + number : before - number);
+  if (losses["deletions"] == "0") losses.erase("deletions");
+  write_link_configs(image, schema_losses_resource(prefix), losses, records);
+}
+
 void note_deleted_topic(const DecideContext& context, const TopicImage& topic, RecordBatch& records) {
-  if (const std::string prefix(owner_prefix_of(topic.name.name)); topic.name.name == prefix + kSchemasTopic) {
-    DynamicConfigs losses = context.image().configs.of(schema_losses_resource(prefix));
-    losses["deletion"] = new_schema_loss(context.new_uuid());
-    write_link_configs(context.image(), schema_losses_resource(prefix), losses, records);
-  }
+  note_lost_schemas(context.image(), topic.name.name, topic.id, true, records);
   if (context.settings.undelete_retention_ms > 0 && find_system_topic(topic.name.name) == nullptr)
     return write_note(context.image(), note_about(context, topic, context.request.sender().name), records);
   remove_note(context.image(), topic.id, records);

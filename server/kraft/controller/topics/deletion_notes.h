@@ -30,4 +30,8 @@ void renew_notes_of_grown_topics(const DecideContext& context, RecordBatch& reco
 // Fails if the records do not fit into a batch of the metadata log together.
 ApiError problem_with_notes(const RecordBatch& notes, const RecordBatch& others = {});
 
+// Notes that a topic of schemas is deleted, or has returned.  Does nothing for another topic.
+void note_lost_schemas(const MetadataImage& image, const std::string& topic, const Uuid& id, bool is_lost,
+                       RecordBatch& records);
+
 }  // namespace muir::server

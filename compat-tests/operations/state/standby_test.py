@@ -1,0 +1,87 @@
+#!/usr/bin/env python3
+# test compat/state/beside-standby tier=deep seconds=600
+"""What a host does at its primary, or with its stores, must not harm the standby or the primary."""
+
+import contextlib
+import pathlib
+import tempfile
+import unittest
+
+from harness.commands import must_muir, try_muir
+from harness.polling import eventually
+from operations.state.probes import create_topics, records, write
+from operations.state.sites import TENANT, Owner, Site
+
+
+class BesideStandby(unittest.TestCase):
+    def start(self, shares_store: bool = False) -> None:
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="state-")))
+        self.stack = self.enterContext(contextlib.ExitStack())
+        self.east = Site(self.root, "east").start(self.stack)
+        self.west = Site(self.root, "west", self.east.store if shares_store else None).start(self.stack)
+        self.east.add_tenant()
+        self.owner = Owner(self.east, False)
+        create_topics(self.owner)
+        write(self.owner, "tiered", 1)
+        self.west.follow(self.east)
+
+    def tenant_at_standby(self) -> dict[str, str]:
+        done = self.west.side.try_muir("tenant", "describe", TENANT, "--output", "json")
+        return self.west.json("tenant", "describe", TENANT) if done.returncode == 0 else {}
+
+    def test_a_period_of_grace_follows_and_outlasts_a_failover(self) -> None:
+        self.start()
+        self.east.muir("tenant", "delete", TENANT, "--grace", "7d", "--yes")
+        eventually("the suspension", lambda: self.tenant_at_standby().get("state") == "suspended")
+        self.assertEqual(self.west.json("link", "status", "standby")["problems"], [])
+        self.east.node.kill()
+        self.assertEqual(self.west.json("link", "failover", "standby", "--yes")["warnings"], [])
+        self.assertEqual(self.tenant_at_standby()["state"], "suspended")
+
+    def test_the_end_of_the_period_deletes_the_tenant_on_both_sides(self) -> None:
+        self.start()
+        self.east.muir("tenant", "delete", TENANT, "--grace", "7d", "--yes")
+        eventually("the suspension", lambda: self.tenant_at_standby().get("state") == "suspended")
+        self.east.muir("tenant", "resume", TENANT)
+        eventually("the cancellation", lambda: self.tenant_at_standby().get("state") == "active")
+        self.east.muir("tenant", "delete", TENANT, "--grace", "5s", "--yes")
+        eventually("the deletion", lambda: not self.tenant_at_standby())
+
+    def test_a_copied_protection_does_not_bind_the_link(self) -> None:
+        self.start()
+        self.east.muir("topic", "protect", "plain")
+        eventually("the protection", lambda: "plain" in self.west.muir("topic", "protected"))
+        self.west.muir("link", "delete", "standby", "--with-copies", "--yes")
+        eventually("the copy is deleted", lambda: "plain" not in self.west.muir("topic", "list"))
+
+    def test_a_kept_copy_with_own_records_does_not_follow_an_undelete(self) -> None:
+        self.start()
+        self.east.muir("topic", "delete", "plain", "--yes")
+        eventually("a write", lambda: self.west.side.try_muir("produce", "-t", "plain", given="step own\n").returncode == 0)
+        self.east.muir("topic", "undelete", "plain")
+        eventually("the problem", lambda: "has got records here" in str(self.west.json("link", "status", "standby")["problems"]))
+        self.assertEqual(records(Owner(self.west, False), "plain"), {0: b"step own"})
+
+    def test_clusters_with_one_prefix_keep_their_segments_apart(self) -> None:
+        self.start(shares_store=True)
+        before = records(self.owner, "tiered")
+        eventually("the standby has uploaded", lambda: self.east.json("tiered", "check", *self.east.store_words())["foreign_count"])
+        self.west.muir("link", "failover", "standby", "--yes")
+        write(Owner(self.west, False), "tiered", 2)
+        self.assertTrue(self.east.json("tiered", "check", *self.east.store_words())["is_healthy"])
+
+        self.east.await_uploads(2)
+        lineage = self.east.node.log.read_text().split("lineage=")[1].split()[0]
+        new = Site(self.root, "new", self.east.store)
+        must_muir("tiered", "restore", *new.store_words(), f"--lineage={lineage}", "--execute")
+        self.assertEqual(records(Owner(new.start(self.stack), False), "tiered"), before)
+
+        self.west.muir("topic", "delete", "tiered", "--yes")
+        self.west.muir("topic", "purge", "tiered", "--yes")
+        try_muir("tiered", "check", *self.west.store_words(), "--override=muir.tiered.orphan.delay.ms=0", "--remove-orphans", "--execute",
+                 "-b", self.west.node.address)
+        self.assertEqual(self.east.json("tiered", "check", *self.east.store_words())["missing"], [])
+
+
+if __name__ == "__main__":
+    unittest.main()
