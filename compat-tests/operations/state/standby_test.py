@@ -9,7 +9,7 @@ import unittest
 
 from harness.commands import must_muir, try_muir
 from harness.polling import eventually
-from operations.state.probes import create_topics, records, write
+from operations.state.probes import create_topics, records, register, usage, write
 from operations.state.sites import TENANT, Owner, Site
 
 
@@ -46,6 +46,32 @@ class BesideStandby(unittest.TestCase):
         eventually("the cancellation", lambda: self.tenant_at_standby().get("state") == "active")
         self.east.muir("tenant", "delete", TENANT, "--grace", "5s", "--yes")
         eventually("the deletion", lambda: not self.tenant_at_standby())
+
+    def test_a_drill_uses_up_no_id_of_a_schema_and_its_traffic_is_not_counted(self) -> None:
+        self.start()
+        at_primary, at_standby = Owner(self.east, True), Owner(self.west, True)
+        at_primary.muir("topic", "create", "plain")
+        write(at_primary, "plain", 1)
+        register(at_primary, 1)
+        eventually("the copies", lambda: f"{at_standby.prefix}_schemas" in self.west.muir("topic", "list"))
+        self.west.muir("link", "drill", "standby", "--yes")
+        at_standby.skips_ids = True
+        register(at_standby, 2)
+        at_standby.muir("produce", "-t", "plain", given="x" * 100_000)
+        self.west.muir("link", "drill", "standby", "--end", "--yes")
+        write(at_primary, "plain", 2)
+        eventually(lambda: f"equal totals: {usage(at_primary)}, {usage(at_standby)}",
+                   lambda: 0 < usage(at_primary)[0] == usage(at_standby)[0])
+
+    def test_the_bill_after_the_way_back_has_what_the_standby_has_served(self) -> None:
+        self.start()
+        at_primary, at_standby = Owner(self.east, True), Owner(self.west, True)
+        at_primary.muir("topic", "create", "plain")
+        eventually("the copy", lambda: f"{at_standby.prefix}plain" in self.west.muir("topic", "list"))
+        self.west.muir("link", "failover", "standby", "--yes")
+        at_standby.muir("produce", "-t", "plain", given="x" * 100_000)
+        self.east.muir("link", "reverse", "standby", "--source", self.west.node.address, "--yes")
+        eventually(lambda: f"the bill {usage(at_primary)}", lambda: 100_000 < usage(at_primary)[1] == usage(at_standby)[1])
 
     def test_a_copied_protection_does_not_bind_the_link(self) -> None:
         self.start()

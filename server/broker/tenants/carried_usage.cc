@@ -11,10 +11,10 @@ constexpr std::string_view kUsageGapNote = "gap.";
 
 }  // namespace
 
-void carry_usage(const std::string& name, const TenantTable::Entry& here, const UsageFigures& at_source, bool is_billed,
-                 TenantRecords& records) {
+void carry_usage(const std::string& name, const TenantTable::Entry& here, const UsageFigures& at_source,
+                 bool is_standby, bool is_billed, TenantRecords& records) {
   const std::int32_t node = is_billed ? UsageFigures::kCarriedNode : UsageFigures::kUnbilledNode;
-  UsageFigures carried = at_source.totals_above(here.usage_on_all_clusters());
+  UsageFigures carried = at_source.totals_minus(here.usage_on_all_clusters(), is_standby ? INT64_MIN : 0);
   if (carried == UsageFigures()) return;
   carried += here.usage_of(node);
   carried.cluster_id = at_source.cluster_id;

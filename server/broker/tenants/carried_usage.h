@@ -6,10 +6,10 @@
 // 1970.
 namespace muir::server {
 
-// Adds the record that raises a tenant's totals to `at_source`, unless they are as high.
-// What `is_billed` counts in the history of this cluster.
-void carry_usage(const std::string& name, const TenantTable::Entry& here, const UsageFigures& at_source, bool is_billed,
-                 TenantRecords& records);
+// Adds the record that raises a tenant's totals to `at_source`.  A standby also lowers them, so that a drill costs
+// nothing.  What `is_billed` counts in the history of this cluster.
+void carry_usage(const std::string& name, const TenantTable::Entry& here, const UsageFigures& at_source,
+                 bool is_standby, bool is_billed, TenantRecords& records);
 
 // Returns the id of the note with the time until which a standby has followed the usage of its source.
 std::string followed_usage_note(std::string_view link, std::int64_t generation);

@@ -125,13 +125,13 @@ std::string UsageFigures::to_string() const {
   return join(parts, ",");
 }
 
-UsageFigures UsageFigures::totals_above(const UsageFigures& other) const {
+UsageFigures UsageFigures::totals_minus(const UsageFigures& other, std::int64_t low, std::int64_t high) const {
   using F = UsageFigures;
-  UsageFigures excess;
+  UsageFigures difference;
   for (const auto total : {&F::requests, &F::produced_bytes, &F::fetched_bytes, &F::cpu_microseconds, &F::written_bytes,
                            &F::read_bytes, &F::logins, &F::mutations})
-    excess.*total = this->*total > other.*total ? this->*total - other.*total : 0;
-  return excess;
+    difference.*total = std::clamp(this->*total - other.*total, low, high);
+  return difference;
 }
 
 UsageFigures& UsageFigures::operator+=(const UsageFigures& other) {

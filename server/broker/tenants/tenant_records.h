@@ -37,13 +37,15 @@ struct TenantKey {
 // The use that a tenant has made of one broker, or of all.
 struct UsageFigures {
   // These node ids have the totals that a link has copied.  Only those of the first count in this cluster's history.
+  // They are negative where a standby has served more than its source.
   static constexpr std::int32_t kCarriedNode = -1, kUnbilledNode = -2;
 
   static UsageFigures parse(std::string_view text);
   std::string to_string() const;
 
-  // Returns by how much the totals exceed those of `other`, without the figures of the moment.
-  UsageFigures totals_above(const UsageFigures& other) const;
+  // Returns the differences of the totals, within these bounds, and without the figures of the moment.
+  UsageFigures totals_minus(const UsageFigures& other, std::int64_t low = INT64_MIN,
+                            std::int64_t high = INT64_MAX) const;
   UsageFigures& operator+=(const UsageFigures& other);
   bool operator==(const UsageFigures&) const = default;
 

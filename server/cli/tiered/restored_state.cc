@@ -60,7 +60,7 @@ void fit_usage(ClusterBackup& backup) {
   for (auto& [key, value] : backup.tenants) {
     if (const auto parts = TenantKey::parse(key); !parts || parts->kind != TenantKey::kUsage) continue;
     const UsageFigures reported = UsageFigures::parse(value);
-    UsageFigures totals = reported.totals_above({});
+    UsageFigures totals = reported.totals_minus({});
     totals.cluster_id = reported.cluster_id;
     value = totals.to_string();
   }

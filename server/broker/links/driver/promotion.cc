@@ -127,7 +127,7 @@ Task<LinkResult<>> Promotion::run(SwitchTask task, LinkRecord link) {
       co_return co_await truncate(link);
     case SwitchTask::raise:
       done = co_await raise_producer_ids(link, note);
-      if (done && seal_->report.is_failover && !is_in_drill(link)) done = co_await note_losses(link);
+      if (done && seal_->report.is_failover) done = co_await note_losses(link);
       step = StateImport::Step::coordinator_epochs;
       break;
     case SwitchTask::import_groups:
@@ -303,8 +303,8 @@ Task<LinkResult<>> Promotion::raise_producer_ids(const LinkRecord& link, const S
   co_return co_await driven_.context.change(std::move(change));
 }
 
-// The source may have given out ids of schemas, and counted usage, that were not copied.  A node of an earlier release
-// must not stop a failover.
+// The source may have given out ids of schemas, and counted usage, that were not copied.  A drill loses its own
+// schemas.  A node of an earlier release must not stop a failover.
 Task<LinkResult<>> Promotion::note_losses(const LinkRecord& link) {
   LinkContext& context = driven_.context;
   LinkChange change = change_in_phase(link);
@@ -314,7 +314,7 @@ Task<LinkResult<>> Promotion::note_losses(const LinkRecord& link) {
   if (!changed)
     log_warn("Ids of schemas that a failover has lost may be given out again", field("link", link.name),
              field("why", changed.error().message));
-  if (context.tenants() == nullptr || !context.tenants()->is_loaded()) co_return LinkResult<>();
+  if (is_in_drill(link) || context.tenants() == nullptr || !context.tenants()->is_loaded()) co_return LinkResult<>();
   const auto followed = noted_time(context.tenants()->table(), followed_usage_note(link.name, link.generation));
   if (!followed) co_return LinkResult<>();
   TenantRecords gap(1, usage_gap_record(*followed, context.shard().clock().wall_ms()));

@@ -160,8 +160,7 @@ CallResult<> MovedRecords::apply_usage(const TenantKey& key, std::optional<ByteV
   bytes_ -= kReportBytes * usage.erase(std::string(key.id));
   if (value && usage.size() < kNodesMax && key.id.size() < kIdBytesMax && bytes_ < kBytesOfAllMax) {
     const UsageFigures reported = UsageFigures::parse(as_text(*value));
-    UsageFigures totals = reported.totals_above({});
-    totals = totals.totals_above(totals.totals_above({kMax, kMax, kMax, kMax, kMax, kMax, kMax, kMax}));
+    UsageFigures totals = reported.totals_minus({}, -kMax, kMax);
     totals.cluster_id = reported.cluster_id.substr(0, kIdBytesMax);
     usage.emplace(key.id, std::move(totals));
     bytes_ += kReportBytes;
@@ -238,7 +237,8 @@ Task<LinkResult<>> MovingTenant::mirror(MirrorPass& pass) {
   co_return done;
 }
 
-// A standby bills what its source has counted since the link's first pass.  After a move each cluster bills its own.
+// A standby bills what its source has counted since the link's first pass or since the promotion that
+// it has reversed.  After a move each cluster bills its own.
 Task<LinkResult<>> MovingTenant::follow_usage(MirrorPass& pass) {
   constexpr std::int64_t kNoteIntervalMs = 60'000, kGapMsMin = 600'000;
   const std::string note = followed_usage_note(pass.link.name, pass.link.generation);
@@ -249,7 +249,8 @@ Task<LinkResult<>> MovingTenant::follow_usage(MirrorPass& pass) {
     if (pass.budget.is_spent(2)) co_await pass.budget.next();
     const TenantTable::Entry* const here = pass.context.tenants()->table().find(name);
     if (here != nullptr && moved.exists() && here->settings.at("secret") == moved.settings.at("secret"))
-      carry_usage(name, *here, usage_at_source(moved, here->cluster_id), bills && followed, records);
+      carry_usage(name, *here, usage_at_source(moved, here->cluster_id), bills,
+                  bills && (followed || pass.link.generation > 0), records);
   }
   const std::int64_t now_ms = pass.context.shard().clock().wall_ms();
   const std::int64_t age_ms = now_ms - followed.value_or(0);
