@@ -118,7 +118,7 @@ class Owners(RestoreCase):
         wait_for_trouble(node, "the store lacks the objects")
         self.assertEqual(topic.offset(LATEST_TIERED), 59)
         first, *others = sorted(store.objects)
-        for name in others:
+        for name in reversed(others):  # The owner comes first.  Without it, the broker would adopt the segments.
             store.store(name.replace("old/", "new/"), store.objects.pop(name))
         self.assertIn("lacks 1 segments", self.tiered("take-over", node, "--execute", status=1))
         store.store(first.replace("old/", "new/"), store.objects.pop(first))
