@@ -167,7 +167,10 @@ Task<LinkReply> Links::serve(LinkCall call) {
   using Kind = PrivateCall::Kind;
   const Kind kind = find_link_call(call.verb).kind;
   if (kind == Kind::salt) co_return read_salt(*image(), call);
-  if (call.verb == kStateVerb) co_return read_followed_state(*image());
+  if (call.verb == kStateVerb) {
+    const auto read = [current = image()] { return read_followed_state(*current); };
+    co_return co_await pool().run(read);
+  }
   if (call.verb == kLossesVerb) co_return co_await announce_losses(image(), broker().tiering, pool());
   if (call.verb == kKeptLogsVerb) co_await report_defaults();  // The command that adds a protection waits for it.
   if (kind == Kind::kept_logs) co_return co_await kept_logs_->serve(std::move(call));
@@ -196,7 +199,9 @@ Task<LinkResult<>> Links::change(LinkChange change) {
     const auto asked = co_await decide(nothing);
     if (!asked) co_return asked.error();
     if (asked->level < level)
-      co_return LinkError{"The active controller does not support this. Run this release of Muir on it.", true};
+      co_return LinkError{.message = "The active controller does not support this. Run this release of Muir on it.",
+                          .is_final = true,
+                          .is_unsupported = true};
   }
   const auto outcome = co_await decide(change);
   if (!outcome) co_return outcome.error();

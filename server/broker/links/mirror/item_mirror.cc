@@ -135,7 +135,7 @@ Task<LinkResult<>> ItemMirror::apply(MirrorWriter write, FindRestriction find_re
              field("count", plan.edits.size()));
   }
   if (done || !done.error().is_final) co_return done;
-  pass_.report(LinkSeverity::error, "refused", plural_,
+  pass_.report(done.error().is_unsupported ? LinkSeverity::warning : LinkSeverity::error, "refused", plural_,
                fmt::format("Failed to copy the {}: {}", plural_, done.error().message));
   co_return LinkResult<>();
 }

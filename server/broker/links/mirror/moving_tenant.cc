@@ -237,8 +237,8 @@ Task<LinkResult<>> MovingTenant::mirror(MirrorPass& pass) {
   co_return done;
 }
 
-// A standby bills what its source has counted since the link's first pass or since the promotion that
-// it has reversed.  After a move each cluster bills its own.
+// A standby bills what its source has counted since the link's first pass, or since the promotion that a reversal
+// follows.  After a move each cluster bills its own.
 Task<LinkResult<>> MovingTenant::follow_usage(MirrorPass& pass) {
   constexpr std::int64_t kNoteIntervalMs = 60'000, kGapMsMin = 600'000;
   const std::string note = followed_usage_note(pass.link.name, pass.link.generation);
