@@ -60,7 +60,7 @@ struct SegmentManifest {
   bool is_compressed = false;
   std::optional<WrappedChunkKey> encryption;
   bool is_encrypted_at_rest = false;
-  std::string lineage;                 // Of the cluster that has uploaded it.  Empty if that is unknown.
+  std::string lineage;                 // Identifies the cluster that uploaded it.  Empty if that is unknown.
   std::optional<RemoteRecord> record;  // Reads do not need it, so a malformed one counts as missing.
 
   // Fails with `damaged`.

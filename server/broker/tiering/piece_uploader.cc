@@ -15,7 +15,7 @@ constexpr int kPiecesPerTurn = 16;
 constexpr std::int64_t kChainSlackBytes = 64 << 10;
 constexpr std::int64_t kChainRenewalMs = 24LL * 3600 * 1000;
 constexpr int kIntervalsPerSweep = 12;
-constexpr std::uint64_t kRoundsPerListing = 144;  // Somebody may have removed a piece.
+constexpr std::uint64_t kRoundsPerListing = 144;  // Listing the store again detects pieces that were removed.
 
 struct ReadPiece {
   bool begins_chain = false;

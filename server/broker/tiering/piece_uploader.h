@@ -12,7 +12,7 @@ namespace muir::server {
 // and usage (docs/internals/formats/cluster-objects.md).  Owner: the StateUploader, on the first shard.
 class PieceUploader {
  public:
-  static constexpr std::string_view kSubject = "compacted topics";  // Of its trouble.
+  static constexpr std::string_view kSubject = "compacted topics";  // Failures are reported under this name.
 
   explicit PieceUploader(TieringContext& context) : context_(context) {}
 
@@ -21,13 +21,13 @@ class PieceUploader {
   Task<void> upload_round(bool sweeps);
   void note_deletion(const Uuid& topic_id);
 
-  // What the leader of one partition knows about the store.
+  // The upload state of one partition that this broker leads.
   struct Log {
     Epoch leader_epoch = kNoEpoch;
     PieceChain chain;
     std::vector<PieceChain> former;  // They are removed when `chain` is complete.
-    std::int64_t visited_ms = 0;     // When it last had, or was getting, all records.
-    std::uint64_t round = 0;         // In which it has reached its end, or has failed.
+    std::int64_t visited_ms = 0;     // The last time at which an upload read the log.
+    std::uint64_t round = 0;         // The last round in which its upload finished or failed.
   };
 
  private:

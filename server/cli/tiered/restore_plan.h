@@ -30,7 +30,7 @@ struct RestoredTopic {
   Uuid id;
   std::vector<RestoredPartition> partitions;
   bool has_segments = false;
-  std::string name_in_store = {};  // Of the segments.  It differs after an undelete under another name.
+  std::string name_in_store = {};  // The topic name that its segments have.  An undelete may have renamed the topic.
 };
 
 // Depends only on the content of the store, so each node computes the same plan.

@@ -171,7 +171,7 @@ class RestoredDirectories {
   storage::Disk& disk_;
   const std::vector<std::string>& log_dirs_;
   std::size_t count_ = 0;
-  std::string log_dir_, directory_;  // Of the partition that is being written.
+  std::string log_dir_, directory_;  // The current partition is written to these directories.
   std::map<std::pair<std::string, std::string_view>, storage::OffsetCheckpoint> checkpoints_;
 };
 

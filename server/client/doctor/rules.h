@@ -33,8 +33,8 @@ struct ClusterFacts {
   bool has_reassignments = false;
   bool has_offsets_topic = false;
   bool has_transactions_topic = false;
-  std::int64_t unbalanced_bytes = 0;         // What the balancer would copy.
-  Settings broker;                           // Those of one broker, for the limits that clients have to keep.
+  std::int64_t unbalanced_bytes = 0;         // The balancer would copy this many bytes.
+  Settings broker;                           // One broker's settings.  The rules take the clients' limits from them.
   std::set<std::string> retentions;          // The result of retention_of() for each broker.
   std::vector<std::string> lost_by_restore;  // The names of kinds of state.
   std::vector<std::string> lost_by_failover;

@@ -15,7 +15,7 @@ struct LogPiece {
   Offset begin{0};
   Offset end{0};
   Epoch last_epoch = kNoEpoch;
-  std::int64_t size_bytes = 0;  // Of the batches.
+  std::int64_t size_bytes = 0;  // The total size of its batches.
   std::int64_t modified_ms = 0;
 };
 
