@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "server/broker/tenants/usage_reading.h"
 #include "server/cli/tiered/restored_pieces.h"
 #include "server/metadata/state/system_topics.h"
 #include "server/tenancy/tenant/tenant_settings.h"
@@ -217,8 +218,9 @@ storage::StoreResult<> write_restored_logs(const TieredStore& store, storage::Di
   const auto& offsets = plan.backup.offsets;
   auto done =
       plan.backup.tenants.empty() ? storage::StoreResult<>() : write_entries("__muir_tenants", 0, plan.backup.tenants);
+  const std::string usage(kUsageTopic);
   if (done && plan.usage.chain)
-    done = directories.write_pieces({"__muir_usage", layout.id_of("__muir_usage"), PartitionId{0}}, plan.usage);
+    done = directories.write_pieces({usage, layout.id_of(usage), PartitionId{0}}, plan.usage);
   for (std::int32_t i = 0; done && i < plan.offsets_partitions; ++i)
     done = write_entries("__consumer_offsets", i, offsets.contains(i) ? offsets.at(i) : StateEntries());
   return done ? as_store_result(directories.write_checkpoints()) : done;

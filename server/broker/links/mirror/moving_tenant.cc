@@ -105,6 +105,10 @@ Task<LinkResult<>> follow_tenant_records(MirrorPass& pass, TenantRecords records
   co_return done;
 }
 
+bool has_no_records(const MovedTenant& moved) {
+  return moved.access.empty() && moved.settings.empty() && moved.usage.empty();
+}
+
 // Reports of a former tenant of this name do not count.
 UsageFigures usage_at_source(const MovedTenant& moved, const std::string& cluster_id) {
   UsageFigures total{.cluster_id = cluster_id};
@@ -165,7 +169,7 @@ CallResult<> MovedRecords::apply_usage(const TenantKey& key, std::optional<ByteV
     usage.emplace(key.id, std::move(totals));
     bytes_ += kReportBytes;
   }
-  if (usage.empty() && moved->second.access.empty() && moved->second.settings.empty()) all_.erase(moved);
+  if (has_no_records(moved->second)) all_.erase(moved);
   return {};
 }
 
@@ -187,8 +191,7 @@ CallResult<> MovedRecords::apply(std::string_view key_text, std::optional<ByteVi
     bytes_ -= kEntryBytes + old->first.size() + old->second.size();
     map.erase(old);
   }
-  if (!value && moved->second.access.empty() && moved->second.settings.empty() && moved->second.usage.empty())
-    all_.erase(moved);
+  if (!value && has_no_records(moved->second)) all_.erase(moved);
   if (!value) return {};
   const std::size_t more = kEntryBytes + key->id.size() + value->size();
   if (const std::size_t limit = tenant_.empty() ? kBytesOfAllMax : kBytesMax; bytes_ + more > limit)
