@@ -6,6 +6,7 @@ import secrets
 import subprocess
 import tempfile
 import unittest
+import unittest.mock
 from typing import Any
 
 from harness.cluster.link_side import Side
@@ -36,6 +37,14 @@ class Keeping(unittest.TestCase):
             self.side.muir("tenant", "create", "acme", *(f"--set={one}" for one in ("listeners=TENANT", *tenant)))
         self.side.wait_for_brokers()
         return self.side
+
+    def use_disk(self, free_mib: int) -> None:
+        """Puts the nodes that start from now on onto a disk of 500 MiB.  Kept logs leave 50 MiB of it free if they can."""
+        disk = self.enterContext(tempfile.TemporaryDirectory())
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=500m", "none", disk], check=True)
+        self.addCleanup(subprocess.run, ["umount", "-l", disk], check=True)
+        subprocess.run(["fallocate", "-l", f"{500 - free_mib}M", f"{disk}/ballast"], check=True)
+        self.enterContext(unittest.mock.patch("tempfile.tempdir", disk))
 
     def command(self, *arguments: str) -> "subprocess.CompletedProcess[str]":
         return try_muir(*arguments, "-b", self.side.client_bootstrap)

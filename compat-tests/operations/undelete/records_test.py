@@ -227,7 +227,8 @@ class Records(Keeping):
         self.assertEqual(self.undeleted("orders"), expected(range(6)))
         side.cluster.wait_until_whole("orders-undeleted", 1, 2)
 
-    def test_a_wrong_retention_is_undone_across_a_move(self) -> None:
+    def test_a_wrong_retention_is_undone_across_a_move_on_a_nearly_full_disk(self) -> None:
+        self.use_disk(free_mib=45)
         side = self.start(2)
         side.muir("topic", "create", "orders", "-p", "1", "-r", "1")
         m.set_settings(side, m.TOPIC, "orders", {"retention.ms": "1"})
@@ -247,6 +248,22 @@ class Records(Keeping):
         logs.delete_records(side, "orders", 4)
         self.delete("orders")
         self.assertEqual(self.undeleted("orders"), expected(range(6)))
+
+    def test_a_nearly_full_disk_takes_small_copies_from_the_store_and_says_why_it_refuses_large_ones(self) -> None:
+        self.use_disk(free_mib=45)
+        side = self.start(is_tiered=True)
+        for name, size in ("small", 1), ("large", 900_000):
+            side.muir("topic", "create", name, *(f"-c{one}" for one in TIERED))
+            for _ in range(8):
+                side.produce(name, [bytes(size)])
+        eventually("all records are only remote",
+                   lambda: not any(path.stat().st_size for name in ("small", "large") for path in side.nodes[0].data.glob(f"{name}-0/*.log")))
+        for name in "small", "large":
+            logs.delete_records(side, name, 8)
+        self.assertEqual(len(self.undeleted("small")), 8)
+        self.refused("its disk may be too full", "topic", "undelete", "large")
+        (self.folder.parent / "ballast").unlink()
+        self.assertEqual(len(self.undeleted("large")), 8)
 
     def test_records_return_from_the_tiered_store(self) -> None:
         side = self.start(tenant=("encryption=true",), is_tiered=True)

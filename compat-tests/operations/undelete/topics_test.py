@@ -3,11 +3,8 @@
 """Protections reject deletions, and deleted topics and records return."""
 
 import shutil
-import subprocess
-import tempfile
 import time
 import unittest
-import unittest.mock
 
 from harness import share_member
 from harness.kafka_messages import EARLIEST
@@ -50,12 +47,8 @@ class Topics(Keeping):
             self.refused(words, "topic", "undelete", "orders")
 
     def test_a_small_topic_returns_on_a_disk_that_is_nearly_full(self) -> None:
-        disk = self.enterContext(tempfile.TemporaryDirectory())
-        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=500m", "none", disk], check=True)
-        self.addCleanup(subprocess.run, ["umount", "-l", disk], check=True)
-        subprocess.run(["fallocate", "-l", "455M", f"{disk}/ballast"], check=True)
-        with unittest.mock.patch("tempfile.tempdir", disk):
-            self.start()
+        self.use_disk(free_mib=45)
+        self.start()
         self.fill()
         self.delete("orders")
         time.sleep(3)  # The broker checks the room several times.

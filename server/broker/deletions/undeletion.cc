@@ -72,10 +72,13 @@ bool choose_removed(const DeletionNote::Partition& partition, const PartitionReg
   std::vector<KeptLog>& logs = plan.wanted.in_sync.back();
   const auto responds = [&](NodeId node) { return survey.responding.contains(node); };
   const bool all_respond = survey.all_respond(partition, source);
+  const bool needs_store = std::ranges::any_of(logs, &KeptLog::needs_store);
   const bool has_leader = source == nullptr || responds(source->leader);  // Its followers may not know of a removal.
   if (logs.empty()) return all_respond || (has_leader && std::ranges::any_of(partition.in_sync, responds));
   RecordsChoice choice = choose_records(std::move(logs), partition.replicas.size(), all_respond);
   logs = std::move(choice.logs);
+  plan.has_failed_copy |= counts_joins ? needs_store && !choice.is_complete_after_join
+                                       : !choice.is_complete && choice.is_complete_after_join;
   if (choice.join && counts_joins) {
     plan.offset_count += choice.join->target.start - choice.join->start;
     plan.joins.push_back(std::move(*choice.join));
@@ -109,11 +112,13 @@ ReturnPlan plan_return(const MetadataImage& image, const DeletionNote& note, Kep
     lacks_broker |= !survey.all_respond(partition, source);
   }
   if (incomplete.empty()) return plan;
-  plan.problem = fmt::format(
-      "records may be missing in partition {}{} ({})",
-      fmt::join(std::span(incomplete).first(std::min(incomplete.size(), kNamedMax)), ", "),
-      incomplete.size() > kNamedMax ? ", ..." : "",
-      lacks_broker ? "one of their brokers does not respond" : "the brokers no longer have all their files");
+  plan.problem = fmt::format("records may be missing in partition {}{} ({})",
+                             fmt::join(std::span(incomplete).first(std::min(incomplete.size(), kNamedMax)), ", "),
+                             incomplete.size() > kNamedMax ? ", ..." : "",
+                             plan.has_failed_copy
+                                 ? "a broker has failed to copy them, and its log says why; its disk may be too full"
+                             : lacks_broker ? "one of their brokers does not respond"
+                                            : "the brokers no longer have all their files");
   return plan;
 }
 

@@ -17,6 +17,7 @@ struct ReturnPlan {
   std::int64_t offset_count = 0;
   std::string problem;       // Names the partitions that may lack records.
   bool is_fetching = false;  // Records are still being copied from the tiered store or another disk.
+  bool has_failed_copy = false;
   std::vector<KeptJoin> joins;
 };
 

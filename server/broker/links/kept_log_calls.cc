@@ -32,7 +32,9 @@ Result<void> append_joined(storage::Disk& disk, const std::string& directory, co
                            JoinedSegment& segment) {
   const auto bytes = wire::from_base64(result.base64);
   if (!bytes || segment.size_bytes + bytes->size() > INT32_MAX) return storage::Errc::corrupt_batch;
-  if (!storage::has_room_for_kept_bytes(directory, std::ssize(*bytes))) return storage::Errc::disk_full;
+  if (!storage::has_room_for_kept_bytes(disk, directory, std::ssize(*bytes),
+                                        static_cast<std::int64_t>(segment.size_bytes)))
+    return storage::Errc::disk_full;
   if (!segment.file) {
     const auto file = disk.open(storage::fetched_segment_path(directory), storage::OpenMode::replace).get();
     if (!file) return file.error();

@@ -105,7 +105,7 @@ Task<std::string> KeptFetcher::fetch_all(storage::Disk& disk, const KeptFetch& f
     const Offset begin = std::max(lacking.begin, segment->start_offset);
     Download download{{partition, *segment, owner.tenant}, {begin, lacking.end}, begin};
     const auto measure = [&] {
-      return storage::has_room_for_kept_bytes(fetch.path, download.address.segment.size_bytes);
+      return storage::has_room_for_kept_bytes(disk, fetch.path, download.address.segment.size_bytes, 0);
     };
     const bool fits = co_await pool_.run(measure);
     if (!fits) co_return "the disk has no room for them";

@@ -63,10 +63,11 @@ struct KeptLog {
   std::vector<KeptRange> held;  // It has those of these ranges intact.  Sorted.
   bool knows_start = true;      // No earlier ones were removed.
   bool knows_end = true;        // No later ones.
+  bool needs_store = false;     // The tiered store has records that the broker has tried to copy.
 };
 BOOST_DESCRIBE_STRUCT(KeptLog, (),
                       (id, partition, broker, broker_epoch, directory, start, end, leader_epoch, is_whole, aborted,
-                       is_damaged, is_fetching, removed, held, knows_start, knows_end))
+                       is_damaged, is_fetching, removed, held, knows_start, knows_end, needs_store))
 
 // Asks a broker to extend its log `target` down to `start`, with the records of `sources`.
 struct KeptJoin {

@@ -52,6 +52,7 @@ Task<std::vector<KeptLog>> KeptLogSurvey::run(bool prepares, Instant deadline) {
   for (Found& found : all) {
     const auto compare = [&](Partition& source) { return compare_with_source(source, found, prepares); };
     if (note_.is_of_records()) static_cast<void>(co_await replicas_.on_partition(source_of(found), compare));
+    found.log.needs_store = completes && store_.fetch && found.needs_store();
     found.log.is_fetching = running.contains(found.path) && found.needs_store();
     logs.push_back(std::move(found.log));
   }

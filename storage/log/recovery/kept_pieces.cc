@@ -131,9 +131,13 @@ Task<Offset> plain_end_of_kept_log(Disk& disk, std::string directory) {
   co_return metadata && !metadata->key_id.empty() ? metadata->plain_end_offset : Offset{INT64_MAX};
 }
 
-bool has_room_for_kept_bytes(const std::string& directory, std::int64_t bytes) {
+bool has_room_for_kept_bytes(Disk& disk, const std::string& directory, std::int64_t bytes, std::int64_t pending_bytes) {
   const auto space = file_system_space(directory);
-  return !space || bytes < space->usable_bytes - free_bytes_min(space->total_bytes);
+  if (!space) return true;
+  const std::int64_t left = space->usable_bytes - bytes, reserve = free_bytes_min(space->total_bytes);
+  if (left > reserve) return true;
+  const auto files = measure_segments(disk, directory).run_inline();
+  return files && left > reserve / 100 && files->bytes + pending_bytes + bytes <= left / 10;
 }
 
 std::string fetched_segment_path(const std::string& directory) {

@@ -28,8 +28,9 @@ Task<Result<KeptBatches>> read_kept_batches(Disk& disk, std::string directory, K
 // Returns KeptRead::plain_end for batches that are added to this kept log.
 Task<Offset> plain_end_of_kept_log(Disk& disk, std::string directory);
 
-// Returns whether the disk can take `bytes` more for kept logs.  Blocks.
-bool has_room_for_kept_bytes(const std::string& directory, std::int64_t bytes);
+// Returns whether this kept log may grow by `bytes`, after `pending_bytes` that are not in a segment yet.  On a disk
+// with less than free_bytes_min(), it may take a tenth of what is free.  Blocks.
+bool has_room_for_kept_bytes(Disk& disk, const std::string& directory, std::int64_t bytes, std::int64_t pending_bytes);
 // Returns the file in which the fetched batches are collected.
 std::string fetched_segment_path(const std::string& directory);
 // Makes that synced file a segment.  It fills a lacking range, or else it ends where the first segment begins.  Without
