@@ -76,7 +76,7 @@ muir_library(server/kraft CORE USES server/errors server/metadata
                    controller/security controller/configs controller/topics controller channel)
 muir_library(server/replica CORE USES server/errors server/tenancy
              PARTS encryption directories partitions following repair cleaning . fetching)
-muir_library(server/request USES server/errors server/tenancy PARTS . authorizers login/strimzi login)
+muir_library(server/request USES server/errors server/tenancy PARTS . authorizers descriptions login/strimzi login)
 muir_library(server/coordinator CORE USES server/replica
              PARTS machine group consumer_group share_state share_group streams_group transaction host)
 muir_library(server/net CORE USES server/replica server/request)
@@ -88,7 +88,6 @@ muir_library(server/handlers CORE USES server/broker server/net PARTS steps . ol
 muir_library(server/admin USES server/broker server/proxy PARTS http console metrics cruise_control registry strimzi traffic)
 muir_library(server/process USES server/admin server/handlers PARTS start admin plugins upgrade proxy node migration)
 muir_library(server/cli USES server/process PARTS command_line target bench records commands dump links tiered .)
-target_link_libraries(server_proxy PUBLIC server_handlers)  # For the handlers that server/request/describe_access.h declares.
 
 # Of the copies of a template, the linker keeps the first.  So the fully optimised objects come first.
 get_property(hot_objects GLOBAL PROPERTY MUIR_HOT_OBJECTS)

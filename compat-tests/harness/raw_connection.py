@@ -32,9 +32,9 @@ def accepts_connections(address: str) -> bool:
 class RawConnection:
     """Frames out, frames in.  Every wait ends after `timeout` seconds with TimeoutError."""
 
-    def __init__(self, address, timeout=10.0):
+    def __init__(self, address, timeout=10.0, source=None):
         host, port = address.rsplit(":", 1)
-        self.socket = socket.create_connection((host, int(port)), timeout=timeout)
+        self.socket = socket.create_connection((host, int(port)), timeout, source and (source, 0))
         self.socket.settimeout(timeout)
 
     def __enter__(self):

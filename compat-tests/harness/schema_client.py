@@ -61,7 +61,7 @@ def request_frame(name: str, version: int, correlation_id: int = 1, client_id: s
     return header + b"\0" * is_flexible(api.request, version) + Codec(api.request, version).encode(request)
 
 
-def _response_to(sent: bytes, api: Api, version: int, received: bytes) -> Fields:
+def response_to(sent: bytes, api: Api, version: int, received: bytes) -> Fields:
     if received[:4] != sent[4:8]:
         raise AssertionError(f"{api.name} v{version} got the response to another request: {shortened(received)}")
     body = received[5 if is_flexible(api.response, version) and api.name != "ApiVersions" else 4:]
@@ -74,7 +74,7 @@ def try_call(connection: RawConnection, name: str, version: int, /, **request: A
     api = APIS[name]
     sent = request_frame(name, version, api.key, **request)  # With this correlation id, a response of another API is noticed.
     received = connection.call(sent)
-    return None if received is None else _response_to(sent, api, version, received)
+    return None if received is None else response_to(sent, api, version, received)
 
 
 def call_once(connection: RawConnection, name: str, version: int, /, **request: Any) -> Fields:
@@ -169,4 +169,4 @@ class Client:
         if received is None:
             self.close()
             return Exchange(api, version, request, sent, None, b"")
-        return Exchange(api, version, request, sent, _response_to(sent, api, version, received), received)
+        return Exchange(api, version, request, sent, response_to(sent, api, version, received), received)

@@ -36,7 +36,7 @@ Task<void> for_each_partition(RequestContext& ctx, Results& results, F visit) {
 // A broker has checked the client's permissions already, and may add partitions of __consumer_offsets.
 ErrorCode admit_topic(RequestContext& ctx, StoredTopicView topic) {
   if (ctx.api_version >= kFirstOfBrokers) return ErrorCode::NONE;
-  const bool may = !is_internal_topic(topic) && ctx.may_topic(auth::Operation::WRITE, topic);
+  const bool may = !is_internal_topic(topic) && ctx.may_access_topic(topic);
   if (!may) return ErrorCode::TOPIC_AUTHORIZATION_FAILED;
   // Each partition gets a marker, even if Produce is rejected.
   const Tenant* const tenant = ctx.session().tenant;

@@ -38,7 +38,7 @@ Task<ShareStartOffsets> admit(RequestContext& ctx, const Request& request, Respo
   for (const auto& requested : request.topics) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     const StoredTopicView name(requested.topic_name);
-    const bool is_authorized = ctx.may_topic(auth::Operation::READ, name);
+    const bool is_authorized = ctx.may_access_topic(name);
     const TopicImage* const topic = is_authorized ? ctx.image().topics.find(name) : nullptr;
     if (topic == nullptr && requested.partitions.empty()) continue;
     Topic& result = (topic != nullptr ? admitted : response.responses).emplace_back();

@@ -75,7 +75,7 @@ Response::Member to_member(const MetadataImage& image, const consumer::ConsumerG
 
 bool may_describe(const RequestContext& ctx, const Response::Assignment& assignment) {
   return std::ranges::all_of(assignment.topic_partitions, [&](const Response::TopicPartitions& topic) {
-    return ctx.may_topic(auth::Operation::DESCRIBE, StoredTopicView(topic.topic_name));
+    return ctx.may_show_topic(StoredTopicView(topic.topic_name));
   });
 }
 

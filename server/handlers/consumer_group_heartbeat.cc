@@ -32,7 +32,7 @@ Response refuse(RequestContext& ctx, ApiError refusal) {
 Task<bool> may_describe(RequestContext& ctx, const std::vector<std::string_view>& topics) {
   for (const std::string_view topic : topics) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
-    if (!ctx.may_topic(auth::Operation::DESCRIBE, StoredTopicView(topic))) co_return false;
+    if (!ctx.may_access_topic(StoredTopicView(topic))) co_return false;
   }
   co_return true;
 }

@@ -42,7 +42,7 @@ Task<void> delete_one(Result<std::shared_ptr<Partition>> partition, Deletion& de
 }
 
 ErrorCode admit(RequestContext& ctx, StoredTopicView name, const std::optional<PartitionKey>& key) {
-  if (!ctx.may_topic(auth::Operation::DELETE, name)) return ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+  if (!ctx.may_access_topic(name)) return ErrorCode::TOPIC_AUTHORIZATION_FAILED;
   if (!key) return ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
   if (find_guarded_topic(name.name) != nullptr) return ErrorCode::POLICY_VIOLATION;
   return is_internal_topic(name) ? ErrorCode::INVALID_TOPIC_EXCEPTION : ErrorCode::NONE;

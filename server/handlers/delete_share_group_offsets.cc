@@ -55,7 +55,7 @@ Task<Response> handle(RequestContext& ctx, const wire::DeleteShareGroupOffsetsRe
   for (const auto& requested : request.topics) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     const StoredTopicView name(requested.topic_name);
-    if (!ctx.may_topic(auth::Operation::READ, name)) {
+    if (!ctx.may_access_topic(name)) {
       add_result(response, name.name, kZeroUuid, ErrorCode::TOPIC_AUTHORIZATION_FAILED);
       continue;
     }

@@ -47,8 +47,7 @@ Task<void> describe_one(Result<std::shared_ptr<Partition>> partition, Lookup& lo
 // Returns the error that applies to every partition of the topic, if there is one.
 ApiError problem_with(RequestContext& ctx, StoredTopicView topic) {
   if (auto why = topic_name_problem(topic.name)) return {ErrorCode::INVALID_TOPIC_EXCEPTION, std::move(*why)};
-  if (!ctx.may_topic(auth::Operation::READ, topic))
-    return ApiError::with_default_message(ErrorCode::TOPIC_AUTHORIZATION_FAILED);
+  if (!ctx.may_access_topic(topic)) return ApiError::with_default_message(ErrorCode::TOPIC_AUTHORIZATION_FAILED);
   if (ctx.image().topics.find(topic) == nullptr)
     return ApiError::with_default_message(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
   return {};

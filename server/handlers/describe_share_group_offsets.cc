@@ -78,7 +78,7 @@ Task<void> describe_named(RequestContext& ctx, const std::vector<RequestedTopic>
   for (const RequestedTopic& requested : topics) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     const StoredTopicView name(requested.topic_name);
-    const bool is_authorized = ctx.may_topic(auth::Operation::DESCRIBE, name);
+    const bool is_authorized = ctx.may_access_topic(name);
     const TopicImage* const topic = is_authorized ? ctx.image().topics.find(name) : nullptr;
     if (topic == nullptr) {
       (is_authorized ? unknown : unauthorized).push_back(&requested);

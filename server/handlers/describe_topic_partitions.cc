@@ -133,7 +133,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   for (const StoredTopicView name : requested) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     co_await load_topic_verdict(ctx, auth::Operation::DESCRIBE, name.name);
-    const bool may_describe = ctx.may_topic(auth::Operation::DESCRIBE, name);
+    const bool may_describe = ctx.may_access_topic(name);
     if (may_describe && !is_full) is_full = !page.add(name);
     if (!may_describe && !request.topics.empty()) {
       unauthorized.push_back(refuse(name, ErrorCode::TOPIC_AUTHORIZATION_FAILED));

@@ -30,9 +30,7 @@ Task<void> list_partitions(RequestContext& ctx, const PartitionSet& partitions, 
     result.topics.back().partitions.push_back(partition.index);
   }
   for (const auto& topic : result.topics) co_await load_topic_verdict(ctx, auth::Operation::DESCRIBE, topic.topic);
-  std::erase_if(result.topics, [&ctx](const auto& topic) {
-    return !ctx.may_topic(auth::Operation::DESCRIBE, StoredTopicView(topic.topic));
-  });
+  std::erase_if(result.topics, [&ctx](const auto& topic) { return !ctx.may_show_topic(StoredTopicView(topic.topic)); });
 }
 
 Task<ErrorCode> fill(RequestContext& ctx, std::string_view id, Response::TransactionState& result) {

@@ -141,7 +141,7 @@ class Admission {
     }
     if (ctx_->api_version >= kFirstVersionWithTopicIds && target.topic.name.empty())
       return ReplicaErrc::unknown_topic_id;
-    if (!from_follower_ && !ctx_->may_topic(auth::Operation::READ, target.topic)) {
+    if (!from_follower_ && !ctx_->may_access_topic(target.topic)) {
       return HandlerErrc::topic_authorization_failed;
     }
     const TopicImage* topic = ctx_->services().metadata.image()->topics.find(target.topic.view());

@@ -127,7 +127,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
       request.unknown_tagged_fields.find(kRepairFetchTag) && ctx.may_cluster(auth::Operation::CLUSTER_ACTION);
   for (const auto& request_topic : request.topics) {
     const StoredTopicView name(request_topic.name);
-    const bool may_describe = is_for_repair || ctx.may_topic(auth::Operation::DESCRIBE, name);
+    const bool may_describe = is_for_repair || ctx.may_access_topic(name);
     const TopicImage* topic = may_describe ? ctx.image().topics.find(name) : nullptr;
     auto& response_topic = response.topics.emplace_back();
     response_topic.name = request_topic.name;

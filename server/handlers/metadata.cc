@@ -193,7 +193,7 @@ Task<Response> handle(RequestContext& ctx, const wire::MetadataRequest& request)
     const TopicImage* found = topics.find(name);
     if (ctx.budget.is_spent(1 + (found == nullptr ? 0 : found->partitions.size()))) co_await ctx.budget.next();
     if (ctx.verdicts != nullptr) co_await load_topic_verdicts(ctx, name, found, may_create);
-    if (requested.all ? !ctx.may_see_topic(Operation::DESCRIBE, name) : !ctx.may_topic(Operation::DESCRIBE, name)) {
+    if (requested.all ? !ctx.may_see_topic(Operation::DESCRIBE, name) : !ctx.may_access_topic(name)) {
       if (requested.all) continue;
       refused.push_back(refuse(name, ErrorCode::TOPIC_AUTHORIZATION_FAILED, false));
       if (!requested.by_id) continue;

@@ -41,7 +41,7 @@ Task<std::vector<TopicPartitions>> screen(RequestContext& ctx, const Request& re
   for (const auto& request_topic : request.topics) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     const StoredTopicView name(request_topic.name);
-    const bool may = ctx.may_topic(auth::Operation::READ, name);
+    const bool may = ctx.may_access_topic(name);
     const TopicImage* topic = may ? ctx.image().topics.find(name) : nullptr;
     TopicPartitions taken{std::string(name.name), {}};
     for (const auto& partition : request_topic.partitions) {

@@ -66,7 +66,7 @@ Task<std::vector<OffsetFetchCommand::Topic>> screen(RequestContext& ctx, const s
       }
       name = topic->name.view();
     }
-    if (!ctx.may_topic(auth::Operation::DESCRIBE, name)) {
+    if (!ctx.may_access_topic(name)) {
       refused.push_back(refuse(requested, ErrorCode::TOPIC_AUTHORIZATION_FAILED));
       continue;
     }
@@ -99,7 +99,7 @@ Task<void> add_visible(RequestContext& ctx, FetchedOffsets& fetched, ResponseMem
     const bool by_id = ctx.api_version >= kFirstWithTopicIds;
     const TopicImage* const known = by_id ? ctx.image().topics.find(name) : nullptr;
     co_await load_topic_verdict(ctx, auth::Operation::DESCRIBE, name.name);
-    if (!ctx.may_topic(auth::Operation::DESCRIBE, name) || (by_id && known == nullptr)) {
+    if (!ctx.may_access_topic(name) || (by_id && known == nullptr)) {
       found.partitions = std::vector<FetchedOffsets::Partition>();
       memory.add(sizeof found + found.name.size());
       continue;

@@ -49,7 +49,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   for (const auto& request_topic : request.topics) {
     const StoredTopicView name(request_topic.topic);
     if (!is_broker) co_await load_topic_verdict(ctx, auth::Operation::DESCRIBE, name.name);
-    const bool is_allowed = is_broker || ctx.may_topic(auth::Operation::DESCRIBE, name);
+    const bool is_allowed = is_broker || ctx.may_access_topic(name);
     const TopicImage* topic = is_allowed ? ctx.image().topics.find(name) : nullptr;
     auto& of_topic = lookups.emplace_back();
     of_topic.reserve(request_topic.partitions.size());

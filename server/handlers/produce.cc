@@ -107,7 +107,7 @@ bool may_transact(const RequestContext& ctx, const Request& request) {
 // transaction, acks.
 ErrorCode admit_topic(const RequestContext& ctx, const TopicImage* topic, StoredTopicView name) {
   if (topic == nullptr && ctx.api_version >= kFirstVersionWithTopicIds) return ErrorCode::UNKNOWN_TOPIC_ID;
-  return ctx.may_topic(auth::Operation::WRITE, name) ? ErrorCode::NONE : ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+  return ctx.may_access_topic(name) ? ErrorCode::NONE : ErrorCode::TOPIC_AUTHORIZATION_FAILED;
 }
 
 ErrorCode admit(const RequestContext& ctx, const TopicImage* topic, const Request::PartitionProduceData& partition) {

@@ -32,7 +32,7 @@ bool add_member(RequestContext& ctx, std::string_view id, const ShareMember& mem
   for (const auto& [topic_id, partitions] : member.assignment.partitions) {
     const TopicImage* const topic = ctx.find_topic(topic_id);
     if (topic == nullptr) continue;
-    if (!ctx.may_topic(auth::Operation::DESCRIBE, topic->name)) return false;
+    if (!ctx.may_show_topic(topic->name)) return false;
     auto& assigned = shown.assignment.topic_partitions.emplace_back();
     assigned.topic_id = topic_id;
     assigned.topic_name = topic->name.name;

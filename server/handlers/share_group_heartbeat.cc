@@ -75,7 +75,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
     for (const std::string_view topic : *request.subscribed_topic_names) {
       if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
       if (topics.size() > kSubscribedTopicsMax) break;
-      if (topics.insert(topic).second && !ctx.may_topic(auth::Operation::DESCRIBE, StoredTopicView(topic)))
+      if (topics.insert(topic).second && !ctx.may_access_topic(StoredTopicView(topic)))
         co_return refuse(ErrorCode::TOPIC_AUTHORIZATION_FAILED);
     }
     command.topics.emplace(topics.begin(), topics.end());

@@ -35,9 +35,7 @@ Task<void> load_topology_verdicts(RequestContext& ctx, const Response::Topology&
 }
 
 bool may_describe_topics(RequestContext& ctx, const Response::Topology& topology) {
-  const auto may = [&ctx](std::string_view topic) {
-    return ctx.may_topic(auth::Operation::DESCRIBE, StoredTopicView(topic));
-  };
+  const auto may = [&ctx](std::string_view topic) { return ctx.may_show_topic(StoredTopicView(topic)); };
   return std::ranges::all_of(*topology.subtopologies, [&may](const Response::Subtopology& one) {
     return std::ranges::all_of(one.source_topics, may) && std::ranges::all_of(one.repartition_sink_topics, may) &&
            std::ranges::all_of(one.repartition_source_topics, may, &Response::TopicInfo::name) &&

@@ -77,9 +77,7 @@ streams::MaybeRefusal check_topics(RequestContext& ctx, const Request::Topology&
     return ApiError{ErrorCode::STREAMS_INVALID_TOPOLOGY,
                     fmt::format("Topic names {} are not valid topic names.", *list)};
   }
-  const auto may_describe = [&ctx](auto topic) {
-    return ctx.may_topic(auth::Operation::DESCRIBE, StoredTopicView(topic));
-  };
+  const auto may_describe = [&ctx](auto topic) { return ctx.may_access_topic(StoredTopicView(topic)); };
   if (std::ranges::all_of(topics, may_describe)) return std::nullopt;
   return ApiError(ErrorCode::TOPIC_AUTHORIZATION_FAILED);
 }

@@ -15,41 +15,6 @@ bool is_api_among(wire::ApiKey api, std::initializer_list<wire::ApiKey> apis) {
 
 }  // namespace
 
-RequestEffect effect_of(wire::ApiKey api) {
-  using enum wire::ApiKey;
-  switch (api) {
-    case API_VERSIONS:
-    case SASL_HANDSHAKE:
-    case SASL_AUTHENTICATE:
-    case FIND_COORDINATOR:
-    case HEARTBEAT:  // The heartbeats of the newer protocols change assignments.
-    case DESCRIBE_ACLS:
-    case DESCRIBE_CLUSTER:
-    case DESCRIBE_CONFIGS:
-    case DESCRIBE_GROUPS:
-    case DESCRIBE_LOG_DIRS:
-    case DESCRIBE_TOPIC_PARTITIONS:
-    case CONSUMER_GROUP_DESCRIBE:
-    case SHARE_GROUP_DESCRIBE:
-    case STREAMS_GROUP_DESCRIBE:
-    case LIST_GROUPS:
-    case GET_TELEMETRY_SUBSCRIPTIONS:
-    case PUSH_TELEMETRY:
-      return RequestEffect::none;
-    case FETCH:
-    case LIST_OFFSETS:
-    case OFFSET_FETCH:
-    case OFFSET_FOR_LEADER_EPOCH:
-      return RequestEffect::read;
-    case JOIN_GROUP:
-    case SYNC_GROUP:
-    case SHARE_FETCH:
-      return RequestEffect::waiting_write;
-    default:
-      return RequestEffect::write;
-  }
-}
-
 bool may_create_topics(std::int16_t version, ByteView body) {
   constexpr std::size_t kDecodedBytesMax = 64 << 10;
   wire::MetadataRequest request;

@@ -1,24 +1,17 @@
 #pragma once
 
-#include <cstddef>
+#include <algorithm>
 #include <cstdint>
-#include <vector>
 
+#include "server/request/api_permissions.h"
 #include "wire/base/bytes.h"
 #include "wire/schema/api_key.h"
 
 // Classifies requests for the switch of a link (docs/features/proxy.md).
 namespace muir::server {
 
-enum class RequestEffect : std::uint8_t {
-  none,           // It changes nothing that a link copies, and an outdated response does no harm.
-  read,           // Its response moves the position of a consumer.
-  waiting_write,  // It can change the cluster, and waits for records or for other clients.
-  write,
-};
-
-// Returns `write` for every API that is not known to have another effect.
-RequestEffect effect_of(wire::ApiKey api);
+// A switch treats all writes that do not wait alike.
+inline RequestEffect effect_of(wire::ApiKey api) { return std::min(api_row(api).effect, RequestEffect::write); }
 
 // Returns whether a Metadata request can create topics.  A malformed or large one counts as such.
 bool may_create_topics(std::int16_t version, ByteView body);

@@ -124,6 +124,12 @@ class RequestContext {
     return may_by_table(permissions_of(api_key).transactional_id,
                         {auth::ResourceType::TRANSACTIONAL_ID, transactional_id});
   }
+  bool may_access_topic(StoredTopicView topic) const {
+    return may_by_table(permissions_of(api_key).topic, {auth::ResourceType::TOPIC, topic.name});
+  }
+  bool may_show_topic(StoredTopicView topic) const {
+    return may_by_table(permissions_of(api_key).shown_topic, {auth::ResourceType::TOPIC, topic.name});
+  }
   bool may_act_as_node() const { return may_by_table(permissions_of(api_key).as_node, auth::kCluster); }
 
   // Returns whether the client may know this stored name: it belongs to the client's tenant, or there are no tenants.

@@ -17,6 +17,7 @@
 #include "server/metadata/image/config_resource.h"
 #include "server/metadata/image/record_codec.h"
 #include "wire/codec/base64.h"
+#include "wire/codec/json_members.h"
 #include "wire/codec/valid_text.h"
 #include "wire/codec/version_codec.h"
 #include "wire/schema/alter_client_quotas_request.h"
@@ -221,21 +222,42 @@ void describe_first_users(const SettingsResource& tenant, Outcome outcome, const
   }
 }
 
+// A call about deletions gets a further change for each topic or pattern, so that the tenant's log has it.  A call can
+// select its topics by time or by id, so only the response has their names.
+void describe_call(const wire::IncrementalAlterConfigsRequest& request,
+                   const wire::IncrementalAlterConfigsResponse& response, const Changes& changes) {
+  const std::string_view verb = request.resources.front().configs.front().name;
+  const PrivateCall known = find_link_call(verb);
+  if (!known.is_logged) return;
+  const Outcome outcome = response.responses.empty() ? Outcome() : response.responses.front().error_code;
+  if (known.kind != PrivateCall::Kind::undo)
+    return changes.add("Link", request.resources.front().resource_name, outcome, std::string(verb));
+  const auto wanted = read_link_request(request);
+  changes.add("Deletions", verb, outcome, wanted ? boost::json::serialize(wanted->body) : "");
+  if (!wanted || (outcome && outcome != ErrorCode::NONE && outcome != ErrorCode::REQUEST_TIMED_OUT)) return;
+  const std::string_view tenant = json_members::text(wanted->body, "tenant");
+  const auto add = [&](std::string_view name) {
+    if (!name.empty())
+      changes.visit(
+          {changes.exchange.api, "Topic", std::string(name), std::string(verb), outcome, tenant == "*" ? "" : tenant});
+  };
+  const LinkReply reply = read_link_response(response);
+  const boost::json::value* const rows =
+      reply && reply->is_object() ? reply->get_object().if_contains("deletions") : nullptr;
+  if (rows == nullptr || !rows->is_array()) return add(json_members::text(wanted->body, "topic"));
+  for (const auto& row : rows->get_array()) {
+    const std::string_view name = json_members::text(row, "name"), new_name = json_members::text(row, "new_name");
+    add(name);
+    if (new_name != name) add(new_name);
+  }
+}
+
 void describe(const wire::IncrementalAlterConfigsRequest& request,
               const wire::IncrementalAlterConfigsResponse& response, const Changes& changes) {
   const SettingsResource* const only = request.resources.size() == 1 ? &request.resources.front() : nullptr;
   if (only == nullptr || only->configs.empty()) return describe_settings(request, response, changes);
   const std::string_view first_key = only->configs.front().name;
-  if (only->resource_type == kLinkResourceType) {
-    const PrivateCall known = find_link_call(first_key);
-    if (!known.is_logged || response.responses.empty()) return;
-    const wire::ErrorCode outcome = response.responses.front().error_code;
-    if (known.kind != PrivateCall::Kind::undo)
-      return changes.add("Link", only->resource_name, outcome, std::string(first_key));
-    const auto wanted = read_link_request(request);
-    changes.add("Deletions", first_key, outcome, wanted ? boost::json::serialize(wanted->body) : "");
-    return;
-  }
+  if (only->resource_type == kLinkResourceType) return describe_call(request, response, changes);
   if (only->resource_type == kConnectionResourceType) {  // The result has another name than the resource.
     const Outcome outcome = response.responses.empty() ? Outcome() : response.responses.front().error_code;
     return changes.add("Connections", "close", outcome, settings_in(only->configs, only->resource_type, outcome));

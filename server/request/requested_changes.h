@@ -18,7 +18,7 @@ struct RequestedChange {
   std::string name;
   std::string details;
   std::optional<wire::ErrorCode> outcome;  // Nothing if the response does not have it.
-  std::string_view tenant;                 // Set if the operator changes a user or an ACL inside of this tenant.
+  std::string_view tenant;                 // Set if the operator names something inside of this tenant.
 };
 
 // A request and its response as they cross a client's connection.

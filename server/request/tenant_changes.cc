@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "server/request/api_permissions.h"
 #include "server/request/large_request.h"
 #include "wire/codec/reader.h"
 #include "wire/schema/alter_user_scram_credentials_request.h"
@@ -33,7 +34,7 @@ std::int64_t entries_in(wire::ApiKey api, std::int16_t version, ByteView body) {
 ChangeCost ChangeCost::of(wire::ApiKey api, std::int16_t version, ByteView body) {
   ChangeCost cost;
   cost.entries = std::clamp<std::int64_t>(entries_in(api, version, body), 1, kEntriesMax);
-  cost.mutations = mutates_topics(api) ? cost.entries : 0;
+  cost.mutations = api_row(api).effect == RequestEffect::topic_mutation ? cost.entries : 0;
   cost.changes = std::max<std::int64_t>(cost.entries, std::ssize(body) / kBytesPerChange) - cost.mutations;
   return cost;
 }

@@ -7,19 +7,7 @@
 
 namespace muir::server {
 
-inline bool mutates_topics(wire::ApiKey api) {
-  using enum wire::ApiKey;
-  return api == CREATE_TOPICS || api == CREATE_PARTITIONS || api == DELETE_TOPICS;
-}
-
-// Returns whether a tenant's request writes to the metadata log or to the topic of the tenants.
-inline bool changes_metadata(wire::ApiKey api) {
-  using enum wire::ApiKey;
-  return mutates_topics(api) || api == CREATE_ACLS || api == DELETE_ACLS || api == ALTER_CONFIGS ||
-         api == INCREMENTAL_ALTER_CONFIGS || api == ALTER_CLIENT_QUOTAS || api == ALTER_USER_SCRAM_CREDENTIALS;
-}
-
-// What such a request takes from the limits of its tenant.  It is known before the handler runs, so it is the same in a
+// What a change of metadata takes from a tenant's limits.  It is known before the handler runs, so it is the same in a
 // proxy, and in a broker whose controller is in another process.
 struct ChangeCost {
   // A request counts at least once for so many bytes, so that the limits also bound the growth of the logs.

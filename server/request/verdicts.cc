@@ -1,6 +1,5 @@
 #include "server/request/verdicts.h"
 
-#include <array>
 #include <vector>
 
 #include "server/config/connection_resource.h"
@@ -16,59 +15,6 @@ namespace {
 using auth::Operation;
 using auth::ResourceType;
 
-// What a handler may check besides its row of api_permissions.cc.  UNKNOWN: nothing.
-struct FurtherChecks {
-  std::array<Operation, 2> topics{};  // For each topic that the request names.
-  Operation cluster{};
-  Operation configs{};  // For each resource whose configuration the request names.
-};
-
-FurtherChecks further_checks(wire::ApiKey api) {
-  using enum wire::ApiKey;
-  switch (api) {
-    case PRODUCE:
-    case ADD_PARTITIONS_TO_TXN:
-      return {.topics = {Operation::WRITE}};
-    case OFFSET_COMMIT:
-    case TXN_OFFSET_COMMIT:
-    case OFFSET_DELETE:
-    case DESCRIBE_PRODUCERS:
-    case SHARE_FETCH:
-    case SHARE_ACKNOWLEDGE:
-    case ALTER_SHARE_GROUP_OFFSETS:
-    case DELETE_SHARE_GROUP_OFFSETS:
-      return {.topics = {Operation::READ}};
-    case LIST_OFFSETS:
-    case OFFSET_FETCH:
-    case CONSUMER_GROUP_HEARTBEAT:
-    case SHARE_GROUP_HEARTBEAT:
-    case STREAMS_GROUP_HEARTBEAT:
-    case DESCRIBE_SHARE_GROUP_OFFSETS:
-      return {.topics = {Operation::DESCRIBE}};
-    case DELETE_RECORDS:
-      return {.topics = {Operation::DELETE}};
-    case CREATE_TOPICS:
-      return {.topics = {Operation::CREATE, Operation::DESCRIBE_CONFIGS}, .cluster = Operation::CREATE};
-    case DELETE_TOPICS:
-      return {.topics = {Operation::DELETE, Operation::DESCRIBE}, .cluster = Operation::DELETE};
-    case CREATE_PARTITIONS:
-      return {.topics = {Operation::ALTER}};
-    case OFFSET_FOR_LEADER_EPOCH:
-      return {.cluster = Operation::CLUSTER_ACTION};
-    case LIST_GROUPS:
-      return {.cluster = Operation::DESCRIBE};
-    case WRITE_TXN_MARKERS:
-      return {.cluster = Operation::ALTER};
-    case DESCRIBE_CONFIGS:
-      return {.configs = Operation::DESCRIBE_CONFIGS};
-    case ALTER_CONFIGS:
-    case INCREMENTAL_ALTER_CONFIGS:
-      return {.configs = Operation::ALTER_CONFIGS};
-    default:
-      return {};
-  }
-}
-
 // Lists the checks for the names in a request.  May run on any thread.
 class NamedChecks final : public wire::EntityVisitor {
  public:
@@ -78,17 +24,13 @@ class NamedChecks final : public wire::EntityVisitor {
   };
 
   explicit NamedChecks(RequestContext& ctx)
-      : table_(permissions_of(ctx.api_key)),
-        further_(further_checks(ctx.api_key)),
-        is_on_controller_(ctx.session().is_controller_listener) {
+      : table_(permissions_of(ctx.api_key)), is_on_controller_(ctx.session().is_controller_listener) {
     constexpr std::int16_t kFirstVersionOfBrokers = 4;
-    if (ctx.api_key == wire::ApiKey::ADD_PARTITIONS_TO_TXN && ctx.api_version >= kFirstVersionOfBrokers) {
-      table_ = {.api = ctx.api_key, .cluster = table_.as_node};
-      further_ = {};
-    }
+    if (ctx.api_key == wire::ApiKey::ADD_PARTITIONS_TO_TXN && ctx.api_version >= kFirstVersionOfBrokers)
+      table_ = {.cluster = table_.as_node};
     add(table_.cluster, auth::kCluster);
-    add(further_.cluster, auth::kCluster);
-    if (further_.topics.front() != Operation::UNKNOWN) topics_ = &ctx.image().topics;
+    add(table_.or_cluster, auth::kCluster);
+    if (table_.topic != Operation::UNKNOWN && !table_.loads_topics) topics_ = &ctx.image().topics;
   }
 
   const std::vector<Check>& all() const { return checks_; }
@@ -115,7 +57,8 @@ class NamedChecks final : public wire::EntityVisitor {
   }
 
   void add_topic(std::string_view name) {
-    for (const Operation operation : further_.topics) add(operation, {ResourceType::TOPIC, name});
+    if (topics_ == nullptr) return;
+    for (const Operation operation : {table_.topic, table_.shown_topic}) add(operation, {ResourceType::TOPIC, name});
   }
 
   void add_coordinator_key(std::int64_t type, std::string_view key) {
@@ -127,10 +70,10 @@ class NamedChecks final : public wire::EntityVisitor {
 
   void add_config_resource(std::int64_t number, std::string_view name) {
     const ConfigResourceType type = config_resource_type_of(static_cast<std::int8_t>(number));
-    if (type == ConfigResourceType::TOPIC) return add(further_.configs, {ResourceType::TOPIC, name});
-    if (type == ConfigResourceType::GROUP) return add(further_.configs, {ResourceType::GROUP, name});
-    add(further_.configs, auth::kCluster);
-    if (further_.configs != Operation::ALTER_CONFIGS) return;
+    if (type == ConfigResourceType::TOPIC) return add(table_.configs, {ResourceType::TOPIC, name});
+    if (type == ConfigResourceType::GROUP) return add(table_.configs, {ResourceType::GROUP, name});
+    add(table_.configs, auth::kCluster);
+    if (table_.configs != Operation::ALTER_CONFIGS) return;
     if (type == ConfigResourceType::BROKER_LOGGER && is_on_controller_) add(Operation::CLUSTER_ACTION, auth::kCluster);
     if (number == kConnectionResourceType) add(Operation::ALTER, auth::kCluster);
     if (number != kTenantResourceType) return;
@@ -139,7 +82,6 @@ class NamedChecks final : public wire::EntityVisitor {
   }
 
   ApiPermissions table_;
-  FurtherChecks further_;
   const bool is_on_controller_;
   const TopicsImage* topics_ = nullptr;  // Null if no topic is checked.
   std::vector<Check> checks_;

@@ -2,6 +2,9 @@
 # test compat/undelete/tenants tier=deep seconds=900
 """Tenants undo their own deletions, and keep no more than their share."""
 
+import pathlib
+import re
+import tempfile
 import time
 import unittest
 
@@ -63,6 +66,30 @@ class Tenants(Keeping):
         self.refused("no protection", "topic", "unprotect", "*")
         self.refused("The operator protects", "topic", "delete", "orders", "--yes")
         self.assertIn("protected", side.try_muir("tenant", "delete", "acme", "--yes").stderr)
+
+    def test_the_tenants_audit_file_has_what_the_operator_does_to_its_deletions(self) -> None:
+        audit = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        side = self.start(settings={"muir.tenants.audit.dir": str(audit)}, tenant=("max.topics=9",))
+
+        def deleted(name: str) -> str:
+            side.create_topic(name)
+            self.delete(name)
+            return next(str(one["id"]) for one in self.topic("deleted")["deletions"] if one["name"] == name)
+
+        side.muir("topic", "protect", "pay*", "--tenant", "acme")
+        side.muir("topic", "unprotect", "acme__pay*")
+        side.muir("topic", "undelete", "--id", deleted("by-id"), "--as", "acme__back")
+        deleted("by-name")
+        side.muir("topic", "purge", "by-name", "--tenant", "acme", "--yes")
+        deleted("by-time")
+        side.muir("topic", "purge", "--since", "1h", "--tenant", "*", "--yes")
+
+        def lines() -> list[tuple[str, str]]:
+            text = "".join(file.read_text() for file in audit.glob("acme.*.changes.log"))
+            return re.findall(r'resource=Topic name=(\S+) outcome=SUCCESS .*staff=true.* details=(\w+)', text)
+
+        m.becomes(lines, [("pay*", "protect"), ("pay*", "unprotect"), ("by-id", "undelete"), ("back", "undelete"),
+                          ("by-name", "purge"), ("by-time", "purge")])
 
     def test_a_loop_levels_off_and_spares_its_neighbour(self) -> None:
         for settings, limit in ({"muir.log.remains.max.bytes": "4000000"}, "max.topics=9"), ({}, "max.stored.bytes=2000000"):

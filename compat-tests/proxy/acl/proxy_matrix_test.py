@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
 # test compat/proxy-acl-matrix tier=deep seconds=600 cpus=1: {} {build}/trace_player
 """Plays the cases of compat-tests/harness/acl to a broker that has their ACLs, and to a proxy that has them, in front of a broker
-without an authorizer.  Compares the responses.
-
-Both brokers are of the kind BROKER_KIND.  With Apache Kafka, the cases of kafka_checks.py are played too.
+without an authorizer.  Compares the responses, and the changes in the audit logs.  Each permission in the product's table of APIs
+must have a case.  Both brokers are of the kind BROKER_KIND.
 """
 
 import argparse
@@ -15,13 +14,14 @@ import sys
 import tempfile
 from typing import Any
 
-from harness.acl import acl_cases
+from harness.acl import acl_cases, checks
 from harness.acl.acl_cases import ADMIN_HOST, ALLOW, CASES_PER_TRACE, SETTINGS, Case, Comparison
 from harness.acl.checks import ALL, CHECKS, CLUSTER, DESCRIBE, GROUP, OPERATIONS, TOPIC, TRANSACTIONAL_ID
 from harness.broker_process import Broker, default_kind
 from harness.differential.playing import Player
 from harness.proxy_process import Proxy
 from proxy.acl.kafka_checks import KAFKA_CHECKS
+from proxy.acl.tables import permissions_through_a_proxy
 
 Responses = list[dict[str, Any]]
 
@@ -74,8 +74,7 @@ class Side:
 
     def play_cases(self, address: str) -> Responses:
         self.play(address, acl_cases.loading(self.cases))
-        if default_kind() != "muir":
-            self.play(address, f'admin: from "{ADMIN_HOST}"\nadmin: topic warm-up 1\n{WARM_UP}')
+        self.play(address, f'admin: from "{ADMIN_HOST}"\nadmin: topic warm-up 1\n{WARM_UP}')
         traces = (acl_cases.cases_trace(self.cases[first:first + CASES_PER_TRACE])
                   for first in range(0, len(self.cases), CASES_PER_TRACE))
         return [response for trace in traces for response in self.play(address, trace)]
@@ -123,14 +122,35 @@ def report(cases: list[Case], of_broker: Responses, of_proxy: Responses) -> bool
     return not (unexpected or silent or vain) and len(of_broker) == len(of_proxy)
 
 
+def has_case_for_each_permission() -> bool:
+    played = {(request.split()[0], one.type, one.operation) for one in CHECKS for request in one.requests}
+    missing = [(api, type_, operation) for api, type_, operation in sorted(permissions_through_a_proxy())
+               if (api, getattr(checks, type_), getattr(checks, operation)) not in played]
+    for row in missing:
+        print("NO CASE", *row)
+    return not missing
+
+
+def logs_the_same_changes(folder: pathlib.Path) -> bool:
+    """Rejected changes are not compared, because the log leaves them out beyond a rate."""
+    def changes_in(log: str) -> set[str]:
+        lines = re.findall(r"Change request=(\w+ .* outcome=SUCCESS .* host=127\.1\..*)", (folder / log).read_text(errors="replace"))
+        return {line for line in lines if line.split()[0].title().replace("_", "") not in EXCEPTIONS}
+
+    of_broker, of_proxy = changes_in("broker/broker.log"), changes_in("proxied/proxy/proxy.log")
+    for line in sorted(of_broker ^ of_proxy):
+        print(f"ONLY THE {'BROKER' if line in of_broker else 'PROXY'} LOGS {line}")
+    print(f"changes in the audit log: {len(of_broker & of_proxy)} equal")
+    return of_broker == of_proxy
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("player")
     parser.add_argument("--only", nargs="+", default=[""], help="parts of the names of checks")
     options = parser.parse_args()
     is_muir = default_kind() == "muir"
-    if not is_muir:
-        CHECKS.extend(KAFKA_CHECKS)
+    CHECKS.extend(KAFKA_CHECKS)
     cases = [Case(number, *what) for number, what in enumerate(acl_cases.all_cases(), 1)
              if any(part in what[0].name for part in options.only)]
     player = Player(options.player)
@@ -138,7 +158,9 @@ def main() -> int:
           concurrent.futures.ThreadPoolExecutor(2 if is_muir else 1) as pool):
         of_broker = pool.submit(Side(player, cases, pathlib.Path(folder, "broker")).as_broker)
         of_proxy = pool.submit(Side(player, cases, pathlib.Path(folder, "proxied")).as_proxy)
-        return 0 if report(cases, of_broker.result(), of_proxy.result()) else 1
+        results = [report(cases, of_broker.result(), of_proxy.result()), has_case_for_each_permission(),
+                   not is_muir or logs_the_same_changes(pathlib.Path(folder))]
+        return 0 if all(results) else 1
 
 
 if __name__ == "__main__":

@@ -35,6 +35,7 @@ ClientResult<> send_tenant_changes(BrokerClient& broker, std::string_view name, 
 }  // namespace
 
 ClientResult<std::optional<ConfigMap>> TenantClient::describe(std::string_view name) {
+  if (const auto served = check_serves_tenants(broker_); !served) return served.error();
   wire::DescribeConfigsRequest request;
   request.resources.push_back({.resource_type = kTenantResourceType, .resource_name = name});
   const auto response = broker_.call<wire::DescribeConfigsResponse>(request);
@@ -69,6 +70,7 @@ ClientResult<> TenantClient::alter(std::string_view name, const Changes& changes
     if (value && value->size() > kValueBytesMax)
       return client_error("The value of " + key + " has more than 32767 bytes", ErrorCode::INVALID_CONFIG);
   }
+  if (auto served = check_serves_tenants(broker_); !served) return served;
   return send_tenant_changes(broker_, name, changes);
 }
 

@@ -8,6 +8,8 @@
 
 #include "server/client/connection/detour.h"
 #include "server/config/files/config_text.h"
+#include "server/metadata/calls/kafka_probe.h"
+#include "wire/base/kept_texts.h"
 
 namespace muir::server {
 namespace {
@@ -92,6 +94,28 @@ ClientResult<ResponseFrame> BrokerClient::exchange(MessagePair messages, std::ch
   std::string why = frame.error().message;
   if (detour != nullptr) why = is_open() ? "an argument is too long for the protocol" : "no response from " + address_;
   return client_error(std::string(messages.request_name()) + ": " + why);
+}
+
+ClientResult<bool> BrokerClient::is_apache_kafka(std::chrono::milliseconds timeout) {
+  if (is_apache_kafka_) return *is_apache_kafka_;
+  if (versions().of(wire::ApiKey::DESCRIBE_CLUSTER) < 0) return true;
+  const wire::DescribeClusterRequest clock = clock_request();
+  wire::DescribeClusterResponse cluster;
+  const auto described = exchange(MessagePair(clock, cluster), timeout, 0);
+  if (!described) return described.error();
+  if (has_clock(cluster) || cluster.brokers.empty()) return is_apache_kafka_.emplace(false);
+  KeptTexts ids;
+  wire::DescribeConfigsRequest request;
+  for (const auto& broker : cluster.brokers) {
+    const bool is_this_one = fmt::format("{}:{}", broker.host, broker.port) == address_;
+    if (is_this_one) request.resources.clear();
+    add_own_key(request, ids(std::to_string(broker.broker_id)));
+    if (is_this_one) break;
+  }
+  wire::DescribeConfigsResponse settings;
+  const auto read = exchange(MessagePair(request, settings), timeout, request.kVersions.max);
+  if (!read) return read.error();
+  return is_apache_kafka_.emplace(lacks_own_key(settings));
 }
 
 }  // namespace muir::server

@@ -54,6 +54,9 @@ class BrokerClient {
   ClientResult<ResponseFrame> exchange(MessagePair messages, std::chrono::milliseconds timeout,
                                        std::int16_t version_max);
 
+  // Returns whether the broker is known not to be Muir, so that it must not get private calls.  Asks it once.
+  ClientResult<bool> is_apache_kafka(std::chrono::milliseconds timeout = kTimeout);
+
  private:
   BrokerClient(std::string address, Dialer dialer, std::shared_ptr<NodeConnection> connection)
       : address_(std::move(address)), dialer_(std::move(dialer)), connection_(std::move(connection)) {}
@@ -64,6 +67,7 @@ class BrokerClient {
   Dialer dialer_;  // Destroyed after the connection, which uses its event loop.
   std::shared_ptr<NodeConnection> connection_;
   ResponseFrame frame_;  // The frame of the last response.
+  std::optional<bool> is_apache_kafka_;
 };
 
 }  // namespace muir::server

@@ -15,6 +15,13 @@ ClientError without_tenants(const BrokerClient& broker) {
                       wire::ErrorCode::UNSUPPORTED_VERSION);
 }
 
+ClientResult<> check_serves_tenants(BrokerClient& broker, std::chrono::milliseconds timeout) {
+  const auto is_kafka = broker.is_apache_kafka(timeout);
+  if (!is_kafka) return is_kafka.error();
+  if (*is_kafka) return without_tenants(broker);
+  return {};
+}
+
 ClientError tenant_error(const BrokerClient& broker, wire::ErrorCode code, std::optional<std::string_view> message) {
   using enum wire::ErrorCode;
   const std::string_view text = message.value_or("");
@@ -31,6 +38,7 @@ ClientError tenant_error(const BrokerClient& broker, wire::ErrorCode code, std::
 
 ClientResult<ResponseFrame> exchange_about_tenant(BrokerClient& broker, std::string_view tenant, MessagePair messages,
                                                   std::chrono::milliseconds timeout) {
+  if (const auto served = check_serves_tenants(broker, timeout); !served) return served.error();
   const std::int16_t version = broker.versions().of(messages.api_key());
   wire::Writer writer;
   writer.write_int16(static_cast<std::int16_t>(messages.api_key()));

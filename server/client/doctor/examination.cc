@@ -20,8 +20,8 @@
 #include "server/client/doctor/rules.h"
 #include "server/client/links/link_client.h"
 #include "server/client/tiering/tiered_usage.h"
-#include "server/config/machine/broker_clock.h"
 #include "server/config/tenant_resource.h"
+#include "server/metadata/calls/kafka_probe.h"
 #include "wire/schema/describe_cluster_request.h"
 #include "wire/schema/describe_cluster_response.h"
 
@@ -44,8 +44,7 @@ std::map<balancer::BrokerId, std::int64_t> read_clock_errors(ClusterConnection& 
                                                              const balancer::ClusterState& state) {
   std::map<balancer::BrokerId, std::int64_t> errors;
   std::vector<std::int64_t> all{0};
-  wire::DescribeClusterRequest request;
-  request.unknown_tagged_fields.add(kBrokerClockTag, {});
+  const wire::DescribeClusterRequest request = clock_request();
   for (const auto& [id, address] : state.layout.brokers) {
     const auto response = cluster.call<wire::DescribeClusterResponse>(address, request, 0);
     if (!response) continue;

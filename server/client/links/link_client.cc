@@ -1,13 +1,12 @@
 #include "server/client/links/link_client.h"
 
 #include "server/client/connection/cluster_layout.h"
+#include "server/client/connection/private_call.h"
 
 namespace muir::server::operations {
 
 JsonResult LinkClient::attempt(const LinkCall& call, bool& is_temporary) {
-  KeptTexts texts;
-  const auto response =
-      cluster_.call<wire::IncrementalAlterConfigsResponse>(addresses_[current_], make_link_request(call, texts));
+  const auto response = send_private_call(cluster_, addresses_[current_], call);
   if (!response) {
     is_temporary = addresses_.size() > 1 && response.error().cause == OperationError::Cause::unreachable;
     return response.error();

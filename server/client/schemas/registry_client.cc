@@ -4,8 +4,8 @@
 #include <boost/url/rfc/unreserved_chars.hpp>
 #include <fmt/format.h>
 
+#include "server/client/connection/private_call.h"
 #include "server/client/connection/retry_timer.h"
-#include "server/metadata/calls/link_call.h"
 #include "server/metadata/calls/link_json.h"
 #include "server/runtime/http/url_fetch.h"
 #include "wire/codec/json_members.h"
@@ -13,13 +13,14 @@
 namespace muir::server {
 
 RegistryClient::Sent RegistryClient::send_to_cluster(const RegistryCall& wanted) const {
-  KeptTexts texts;
-  const LinkCall carried{"schemas", std::string(kRegistryVerb), to_link_json(wanted)};
-  const auto response =
-      cluster_->call<wire::IncrementalAlterConfigsResponse>(operations::kAnyBroker, make_link_request(carried, texts));
+  const auto response = send_private_call(*cluster_, operations::kAnyBroker,
+                                          {"schemas", std::string(kRegistryVerb), to_link_json(wanted)});
   if (!response && response.error().code == wire::ErrorCode::UNSUPPORTED_VERSION) return RegistryReply{kNoRegistry};
   if (!response) return HttpCallError{response.error().message};
   const LinkReply body = read_link_response(*response);
+  if (!body && !response->responses.empty() &&
+      response->responses.front().error_code == wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED)
+    return RegistryReply{403, boost::json::serialize(boost::json::object{{"message", body.error().message}})};
   const auto reply = body ? from_link_json<RegistryReply>(*body) : body.error();
   return reply ? *reply : RegistryReply{kNoRegistry};
 }

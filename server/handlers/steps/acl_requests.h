@@ -26,6 +26,4 @@ Result<> check_codes(const wire::DescribeAclsRequest& request);
 // Returns why this principal, or any principal, may not change ACLs here.  The checks are in Kafka's order.
 std::optional<ApiErrorView> refusal_to_change_acls(RequestContext& ctx);
 
-inline constexpr std::string_view kNeedsDescribe = "Request needs DESCRIBE permission.";
-
 }  // namespace muir::server

@@ -196,16 +196,20 @@ class DeletionRequest {
 
   Task<LinkReply> purge() {
     DeletionChange change;
+    json::array rows;
     for (const DeletionNote& note : notes_) {
       const bool may_delete = co_await may(Operation::DELETE, note.topic);
       if (!may_delete) co_return LinkError{fmt::format("This needs Delete on the topic {}.", shown(note.topic)), true};
       if (const auto why = protection_of(*image_, note.topic))
         co_return LinkError{fmt::format("{}: {}", shown(note.topic), *why), true};
       change.purged.push_back(note.id);
+      rows.push_back(json::object{{"name", shown(note.topic)}, {"id", note.id.to_string()}});
     }
     const auto done = co_await commit(std::move(change));
     if (!done) co_return done.error();
-    co_return result_with("purged_count", std::ssize(notes_));
+    json::value result = result_with("deletions", std::move(rows));
+    result.as_object()["purged_count"] = std::ssize(notes_);
+    co_return result;
   }
 
   // The oldest deletion gets the name.

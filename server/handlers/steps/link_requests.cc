@@ -82,14 +82,14 @@ bool is_about_a_link(RequestContext& ctx, const LinkRequest& request) {
   const auto verb = link_verb_of(request);
   if (!verb || session.is_forwarded) return false;
   if (session.tenant == nullptr) return session.tenancy == nullptr;
-  return verb == kRegistryVerb || find_link_call(*verb).kind == PrivateCall::Kind::undo;
+  return find_link_call(*verb).serves_tenants;
 }
 
 Task<LinkResponse> serve_link_request(RequestContext& ctx, const LinkRequest& request) {
   const auth::Operation operation = find_link_call(*link_verb_of(request)).operation;
-  co_await load_cluster_verdict(ctx, operation);
-  const bool is_about_topics = operation == auth::Operation::DESCRIBE || operation == auth::Operation::DELETE;
-  if (!is_about_topics && !ctx.may_cluster(operation)) {
+  const bool needs_cluster = operation != auth::Operation::UNKNOWN;
+  if (needs_cluster) co_await load_cluster_verdict(ctx, operation);
+  if (needs_cluster && !ctx.may_cluster(operation)) {
     co_return link_refusal(ctx, request, wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED,
                            fmt::format("Request needs {} permission on the cluster.", auth::name(operation)));
   }

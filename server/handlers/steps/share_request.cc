@@ -41,7 +41,7 @@ ErrorCode admit_share_member(RequestContext& ctx, std::optional<std::string_view
 }
 
 ErrorCode admit_share_partition(RequestContext& ctx, const TopicImage& topic, PartitionId partition) {
-  if (!ctx.may_topic(auth::Operation::READ, topic.name)) return ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+  if (!ctx.may_access_topic(topic.name)) return ErrorCode::TOPIC_AUTHORIZATION_FAILED;
   return topic.partition(partition) == nullptr ? ErrorCode::UNKNOWN_TOPIC_OR_PARTITION : ErrorCode::NONE;
 }
 

@@ -8,7 +8,7 @@
 
 #include "server/broker/tenants/tenant_store.h"
 #include "server/errors/to_wire.h"
-#include "server/kraft/controller/security/acl_codes.h"
+#include "server/metadata/image/acl_codes.h"
 #include "server/request/services.h"
 #include "wire/codec/reader.h"
 #include "wire/codec/valid_text.h"

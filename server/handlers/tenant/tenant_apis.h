@@ -6,7 +6,8 @@
 
 namespace muir::server {
 
-// Returns the APIs that a broker serves to tenants.  An API that is not listed in tenant_apis.cc is not among them.
+// Returns the APIs that a broker serves to tenants, by the audience in their rows.  Most ordinary handlers serve them:
+// they act only on what the request names, make lists that the translation filters, or use access_image().
 ApiTable tenant_apis(const ApiTable& of_operator);
 
 // The APIs whose ordinary handlers would show or change something of the whole cluster.  Like those, their handlers use

@@ -6,11 +6,11 @@
 
 namespace muir::server {
 
-PrivateCall find_private_call(PrivateCall::Carrier carrier, std::string_view key) {
+std::span<const PrivateCall> private_calls() {
   using enum PrivateCall::Carrier;
   using enum auth::Operation;
   using Kind = PrivateCall::Kind;
-  constexpr bool kLogged = true;
+  constexpr bool kLogged = true, kTenants = true, kChecksTopics = true;
   static constexpr PrivateCall kCalls[] = {
       {describe_broker, kTrafficKey, Kind::traffic, DESCRIBE_CONFIGS},
       {describe_broker, kTroublesKey, Kind::troubles, DESCRIBE_CONFIGS},
@@ -42,13 +42,13 @@ PrivateCall find_private_call(PrivateCall::Carrier carrier, std::string_view key
       {alter_link, "survey", Kind::survey, CLUSTER_ACTION},
       {alter_link, "import.", Kind::import_step, CLUSTER_ACTION},
       {alter_link, "driver.", Kind::driver, CLUSTER_ACTION},
-      {alter_link, "deleted", Kind::undo, DESCRIBE},  // These three need permissions on topics instead.
-      {alter_link, "undelete", Kind::undo, DELETE, kLogged},
-      {alter_link, "protected", Kind::undo, DESCRIBE},
-      {alter_link, "purge", Kind::undo, ALTER, kLogged},
-      {alter_link, "protect", Kind::undo, ALTER, kLogged},
-      {alter_link, "unprotect", Kind::undo, ALTER, kLogged},
-      {alter_link, "registry", Kind::registry, DESCRIBE},  // It needs permissions on subjects instead.
+      {alter_link, "deleted", Kind::undo, UNKNOWN, !kLogged, kTenants, kChecksTopics},
+      {alter_link, "undelete", Kind::undo, UNKNOWN, kLogged, kTenants, kChecksTopics},
+      {alter_link, "protected", Kind::undo, UNKNOWN, !kLogged, kTenants, kChecksTopics},
+      {alter_link, "purge", Kind::undo, ALTER, kLogged, kTenants, kChecksTopics},
+      {alter_link, "protect", Kind::undo, ALTER, kLogged, kTenants},
+      {alter_link, "unprotect", Kind::undo, ALTER, kLogged, kTenants},
+      {alter_link, "registry", Kind::registry, UNKNOWN, !kLogged, kTenants, kChecksTopics},
       {alter_link, "registry.write", Kind::registry, CLUSTER_ACTION},
       {alter_link, "undo.survey", Kind::kept_logs, CLUSTER_ACTION},
       {alter_link, "undo.join", Kind::kept_logs, CLUSTER_ACTION},
@@ -56,7 +56,11 @@ PrivateCall find_private_call(PrivateCall::Carrier carrier, std::string_view key
       {alter_link, "undo.change", Kind::change, CLUSTER_ACTION},
       {alter_link, "change", Kind::change, CLUSTER_ACTION},
   };
-  for (const PrivateCall& one : kCalls) {
+  return kCalls;
+}
+
+PrivateCall find_private_call(PrivateCall::Carrier carrier, std::string_view key) {
+  for (const PrivateCall& one : private_calls()) {
     const bool is_prefix = one.key.empty() || one.key.ends_with('.');
     if (one.carrier == carrier && (is_prefix ? key.starts_with(one.key) : key == one.key)) return one;
   }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string_view>
 
 #include "auth/acl/authorizer.h"
@@ -40,9 +41,16 @@ struct PrivateCall {
   Carrier carrier{};
   std::string_view key;  // If it is empty or ends with a dot, it is a prefix.
   Kind kind = Kind::unknown;
-  auth::Operation operation = auth::Operation::CLUSTER_ACTION;  // On the described topic, or else on the cluster.
+  // On the described topic, or else on the cluster.  UNKNOWN means that it needs none.
+  auth::Operation operation = auth::Operation::CLUSTER_ACTION;
   bool is_logged = false;
+  bool serves_tenants = false;  // Only on a broker.
+  // The broker also checks permissions on the topics or subjects that it finds.  A proxy does not know those, so it
+  // passes the call on only for its super users.
+  bool checks_topics = false;
 };
+
+std::span<const PrivateCall> private_calls();
 
 // Returns a call of the kind `unknown` if the table has none.
 PrivateCall find_private_call(PrivateCall::Carrier carrier, std::string_view key);

@@ -65,8 +65,10 @@ Task<void> ApiCheck::complete(AnyMessage& response) {
 }
 
 ApiErrorView ApiCheck::check_audience() {
-  if (rule_.audience == Audience::nobody) return {ErrorCode::UNSUPPORTED_VERSION, "This API is not available here."};
-  if (rule_.audience == Audience::operators && tenant() != nullptr)
+  const Audience audience = api_row(rule_.api).audience;
+  if (audience == Audience::direct)
+    return {ErrorCode::UNSUPPORTED_VERSION, "This API is not available through this proxy."};
+  if (audience != Audience::everybody && tenant() != nullptr)
     return {ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Only the operator of this cluster may do this."};
   return {};
 }
@@ -78,7 +80,8 @@ Task<ApiErrorView> ApiCheck::check_request() {
 }
 
 ApiErrorView ApiCheck::check_top_level() {
-  if (permissions_.cluster != Operation::UNKNOWN) return check(permissions_.cluster, auth::kCluster);
+  if (permissions_.cluster != Operation::UNKNOWN)
+    return may_by_cluster() ? ApiErrorView{} : check(permissions_.cluster, auth::kCluster);
   const MessagePart top = part(request_);
   const auto check_named = [&](Operation operation, EntityKind kind, ResourceType type) -> ApiErrorView {
     if (operation == Operation::UNKNOWN || top.field(kind) == nullptr) return {};
@@ -94,7 +97,8 @@ bool ApiCheck::has_elements_to_check() const {
   const auto is_in_list = [top = part(request_)](Operation operation, EntityKind kind) {
     return operation != Operation::UNKNOWN && top.field(kind) == nullptr;
   };
-  return rule_.topic != Operation::UNKNOWN || is_in_list(permissions_.group, EntityKind::group) ||
+  return permissions_.topic != Operation::UNKNOWN || permissions_.configs != Operation::UNKNOWN ||
+         is_in_list(permissions_.group, EntityKind::group) ||
          is_in_list(permissions_.transactional_id, EntityKind::transactional_id);
 }
 
@@ -137,7 +141,7 @@ ApiErrorView ApiCheck::check_element(const MessagePart& element) {
   if (!resource) return denial(ErrorCode::UNKNOWN_TOPIC_ID);
   if (resource->type == ResourceType::GROUP) return check(permissions_.group, *resource);
   if (resource->type == ResourceType::TRANSACTIONAL_ID) return check(permissions_.transactional_id, *resource);
-  return may_by_cluster() ? ApiErrorView{} : check(rule_.topic, *resource);
+  return may_by_cluster() ? ApiErrorView{} : check(permissions_.topic, *resource);
 }
 
 std::optional<auth::Resource> ApiCheck::resource_of(const MessagePart& element) const {
@@ -172,7 +176,8 @@ ApiErrorView ApiCheck::explained(ErrorCode error) {
 
 bool ApiCheck::may_by_cluster() {
   if (!may_by_cluster_)
-    may_by_cluster_ = rule_.or_cluster != Operation::UNKNOWN && ctx_.may_see(rule_.or_cluster, auth::kCluster);
+    may_by_cluster_ =
+        permissions_.or_cluster != Operation::UNKNOWN && ctx_.may_see(permissions_.or_cluster, auth::kCluster);
   return *may_by_cluster_;
 }
 

@@ -13,11 +13,11 @@
 
 namespace muir::server {
 
-// One request, and what its check uses.  All of them outlive the check.
+// One request, and what its check uses.  The referenced objects outlive the check.
 struct CheckedRequest {
   RequestContext& ctx;
   AccessServices& services;
-  const ApiRule& rule;
+  ApiRule rule;
   wire::AnyMessage& message;
 };
 
@@ -99,8 +99,8 @@ class ApiCheck {
 
   RequestContext& ctx_;
   AccessServices& services_;
-  const ApiRule& rule_;
-  const ApiPermissions permissions_;
+  const ApiRule rule_;
+  const ApiPermissions& permissions_;
   wire::AnyMessage& request_;
 
  private:

@@ -10,7 +10,7 @@
 #include "server/proxy/access/special_checks.h"
 #include "server/proxy/access/topic_rule_check.h"
 #include "server/proxy/access/upstream_lookup.h"
-#include "server/request/describe_access.h"
+#include "server/request/descriptions/describe_access.h"
 #include "server/tenancy/tenant/broker_keys.h"
 #include "server/tenancy/tenant/tenant.h"
 #include "server/tenancy/tenant/translation_state.h"
@@ -54,16 +54,10 @@ ApiErrorView check_dead_letters(const MessagePart& group) {
   return {};
 }
 
-// Returns the permission that a broker requires for a private call.
-auth::Operation operation_of_call(PrivateCall::Carrier carrier, const MessagePart& resource) {
+PrivateCall call_in(PrivateCall::Carrier carrier, const MessagePart& resource) {
   const PartList configs = resource.list("configs");
-  return find_private_call(carrier, configs.size() > 0 ? configs[0].text("name").value_or("") : "").operation;
-}
-
-// The broker sees the proxy's principal, which may have the permission for the calls between brokers.
-bool is_internal_link_call(const MessagePart& resource) {
-  return resource.list("configs").size() != 1 ||
-         operation_of_call(PrivateCall::Carrier::alter_link, resource) == auth::Operation::CLUSTER_ACTION;
+  if (carrier == PrivateCall::Carrier::alter_link && configs.size() != 1) return {};
+  return find_private_call(carrier, configs.size() > 0 ? configs[0].text("name").value_or("") : "");
 }
 
 // Checks the requests that describe or alter configurations.  The row's operation applies to each type of resource.
@@ -81,25 +75,40 @@ class ConfigsCheck final : public ApiCheck {
     const ConfigResourceType type = type_of(element);
     const std::string_view name = *element.text(EntityKind::config_resource_name);
     if (type == ConfigResourceType::TOPIC) {
-      const ApiErrorView why = check_topic(rule_.topic, name);
+      const ApiErrorView why = check_topic(permissions_.configs, name);
       return why ? why : topic_rules_.denial_of(name);
     }
     if (type == ConfigResourceType::GROUP) {
-      const ApiErrorView why = check(rule_.topic, {auth::ResourceType::GROUP, name});
+      const ApiErrorView why = check(permissions_.configs, {auth::ResourceType::GROUP, name});
       return why || tenant() == nullptr ? why : check_dead_letters(element);
     }
-    const bool describes_broker = rule_.api == ApiKey::DESCRIBE_CONFIGS && type == ConfigResourceType::BROKER;
+    const bool alters = rule_.api != ApiKey::DESCRIBE_CONFIGS;
+    if (alters && element.number("resource_type") == kLinkResourceType)
+      return check_call(call_in(PrivateCall::Carrier::alter_link, element));
+    const bool describes_broker = !alters && type == ConfigResourceType::BROKER;
     if (tenant() != nullptr && !describes_broker) return denial(ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
     // The proxy serves these calls itself.  Among other resources, one must not reach a broker as the proxy's own.
     if (element.number("resource_type") == kConnectionResourceType) return denial(ErrorCode::INVALID_REQUEST);
-    if (rule_.api != ApiKey::DESCRIBE_CONFIGS && element.number("resource_type") == kLinkResourceType) {
-      if (is_internal_link_call(element)) return denial(ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
-      return check(auth::Operation::ALTER, auth::kCluster);
+    if (alters && element.number("resource_type") == kTenantResourceType)
+      return check(call_in(PrivateCall::Carrier::alter_tenant, element).operation, auth::kCluster);
+    return check(permissions_.configs, auth::kCluster);
+  }
+
+  // The broker sees the proxy's principal, which may have every permission.
+  ApiErrorView check_call(const PrivateCall& call) {
+    constexpr ErrorCode kDenied = ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
+    if (tenant() != nullptr) return {kDenied, "The proxy does not pass this call on for its tenants."};
+    if (call.operation == auth::Operation::CLUSTER_ACTION)
+      return {kDenied, "The proxy does not pass on calls between brokers, or calls that it does not know."};
+    if (call.checks_topics && ctx_.authorizer().is_configured() &&
+        !ctx_.authorizer().is_super_user(ctx_.session().principal)) {
+      return {kDenied,
+              "The proxy cannot apply its access rules to the topics of this call, so only its super.users may send "
+              "it. Connect as one of those, or to a broker."};
     }
-    const bool alters_tenant =
-        rule_.api != ApiKey::DESCRIBE_CONFIGS && element.number("resource_type") == kTenantResourceType;
-    return check(alters_tenant ? operation_of_call(PrivateCall::Carrier::alter_tenant, element) : rule_.topic,
-                 auth::kCluster);
+    // Earlier releases have required ALTER for every call, so it still suffices.
+    if (call.operation == auth::Operation::UNKNOWN || ctx_.may_see(auth::Operation::ALTER, auth::kCluster)) return {};
+    return check(call.operation, auth::kCluster);
   }
 
   void correct(AnyMessage& response) override {

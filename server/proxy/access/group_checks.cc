@@ -111,7 +111,7 @@ class SubscriptionCheck final : public ApiCheck {
     const PartList topics = part(request_).list();
     for (std::size_t i = 0; !why && i < topics.size(); ++i) {
       if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
-      why = check_topic(Operation::DESCRIBE, *topic_of(topics[i]));
+      why = check_topic(permissions_.topic, *topic_of(topics[i]));
     }
     co_return why;
   }
@@ -170,7 +170,7 @@ class StreamsHeartbeatCheck final : public ApiCheck {
     }
     for (const std::string_view name : names) {
       if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
-      if (const ApiErrorView why = check_topic(Operation::DESCRIBE, name)) co_return why;
+      if (const ApiErrorView why = check_topic(permissions_.topic, name)) co_return why;
     }
     for (const Request::TopicInfo* topic : internal_) {
       for (const auto& config : topic->topic_configs)
@@ -244,7 +244,9 @@ class GroupDescriptionCheck final : public ApiCheck {
       std::ranges::sort(names);
       names.erase(std::unique(names.begin(), names.end()), names.end());
       if (ctx_.budget.is_spent(1 + names.size())) co_await ctx_.budget.next();
-      const auto is_denied = [this](std::string_view name) { return bool(check_topic(Operation::DESCRIBE, name)); };
+      const auto is_denied = [this](std::string_view name) {
+        return bool(check_topic(permissions_.shown_topic, name));
+      };
       if (std::ranges::none_of(names, is_denied)) continue;
       group = Group{
           .error_code = ErrorCode::TOPIC_AUTHORIZATION_FAILED, .error_message = message, .group_id = group.group_id};

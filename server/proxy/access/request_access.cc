@@ -5,17 +5,6 @@
 #include "server/request/services.h"
 
 namespace muir::server {
-namespace {
-
-// Refuses an API that has no row, such as one of a newer Kafka release.
-class UnknownApiCheck final : private ApiRule, public ApiCheck {
- public:
-  UnknownApiCheck(RequestContext& ctx, AccessServices& services, wire::AnyMessage& request)
-      : ApiRule{.api = ctx.api_key, .audience = Audience::nobody, .form = {ErrorPlace::top_only}},
-        ApiCheck({ctx, services, *this, request}) {}
-};
-
-}  // namespace
 
 RequestAccess::RequestAccess(RequestContext& ctx, AccessServices& services) : ctx_(ctx), services_(services) {}
 
@@ -28,18 +17,12 @@ bool RequestAccess::is_needed(RequestContext& ctx) {
 }
 
 bool RequestAccess::is_offered(wire::ApiKey api, bool has_tenant) {
-  const ApiRule* const rule = find_api_rule(api);
-  return rule != nullptr &&
-         (rule->audience == Audience::everybody || (rule->audience == Audience::operators && !has_tenant));
+  return api_row(api).audience >= (has_tenant ? Audience::everybody : Audience::operators);
 }
 
 Task<bool> RequestAccess::restrict(wire::AnyMessage& request) {
-  if (const ApiRule* const rule = find_api_rule(ctx_.api_key)) {
-    const CheckedRequest checked{ctx_, services_, *rule, request};
-    check_ = rule->make_check != nullptr ? rule->make_check(checked) : std::make_unique<ApiCheck>(checked);
-  } else {
-    check_ = std::make_unique<UnknownApiCheck>(ctx_, services_, request);
-  }
+  const CheckedRequest checked{ctx_, services_, api_rule(ctx_.api_key), request};
+  check_ = checked.rule.make_check != nullptr ? checked.rule.make_check(checked) : std::make_unique<ApiCheck>(checked);
   return check_->restrict();
 }
 

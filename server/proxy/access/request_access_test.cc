@@ -133,7 +133,9 @@ TEST(ApiRules, CoverEveryApiThatABrokerServes) {
   for (const wire::MessageTable* table : wire::all_messages()) {
     if (table->type != wire::MessageType::request) continue;
     const bool is_of_brokers = (table->listeners & wire::kBrokerListener) != 0;
-    EXPECT_EQ(find_api_rule(static_cast<wire::ApiKey>(table->api_key)) != nullptr, is_of_brokers) << table->name;
+    const auto api = static_cast<wire::ApiKey>(table->api_key);
+    EXPECT_TRUE(!is_of_brokers || api_row(api).api == api) << table->name;
+    EXPECT_TRUE(is_of_brokers || !RequestAccess::is_offered(api, false)) << table->name;
   }
 }
 
@@ -145,8 +147,8 @@ TEST_F(RequestAccessTest, ForwardsNoResourceOfAClientWithoutPermissions) {
 TEST_F(RequestAccessTest, ForwardsEveryOfferedApiOfASuperUser) {
   session.become({"User", "admin"});
   std::set<wire::ApiKey> expected;
-  for (const ApiRule& rule : api_rules())
-    if (RequestAccess::is_offered(rule.api, false)) expected.insert(rule.api);
+  for (const ApiRow& row : kApiRowsByKey)
+    if (row.audience != Audience::direct) expected.insert(row.api);
   for (const wire::ApiKey about_rules :
        {DESCRIBE_ACLS, CREATE_ACLS, DELETE_ACLS, DESCRIBE_CLIENT_QUOTAS, ALTER_CLIENT_QUOTAS,
         DESCRIBE_USER_SCRAM_CREDENTIALS, ALTER_USER_SCRAM_CREDENTIALS})

@@ -2,7 +2,7 @@
 
 #include <memory>
 
-// The checks of the APIs for which a row of api_rules() is not enough.
+// The checks of the APIs for which their ApiRow is not enough.
 namespace muir::server {
 
 class ApiCheck;
@@ -35,7 +35,6 @@ std::unique_ptr<ApiCheck> add_partitions_to_txn_check(const CheckedRequest& requ
 std::unique_ptr<ApiCheck> end_txn_check(const CheckedRequest& request);
 std::unique_ptr<ApiCheck> txn_offset_commit_check(const CheckedRequest& request);
 std::unique_ptr<ApiCheck> transaction_listing_check(const CheckedRequest& request);
-std::unique_ptr<ApiCheck> write_txn_markers_check(const CheckedRequest& request);
 
 // cluster_checks.cc
 std::unique_ptr<ApiCheck> configs_check(const CheckedRequest& request);

@@ -147,18 +147,6 @@ class TransactionListingCheck final : public ApiCheck {
   }
 };
 
-// A tenant can name only its own partitions, where it may abort a hanging transaction.
-class WriteTxnMarkersCheck final : public ApiCheck {
- public:
-  using ApiCheck::ApiCheck;
-
- private:
-  Task<ApiErrorView> check_request() override {
-    if (ctx_.may_see(Operation::ALTER, auth::kCluster)) co_return ApiErrorView{};
-    co_return check(permissions_.cluster, auth::kCluster);
-  }
-};
-
 }  // namespace
 
 std::unique_ptr<ApiCheck> init_producer_id_check(const CheckedRequest& request) {
@@ -179,10 +167,6 @@ std::unique_ptr<ApiCheck> txn_offset_commit_check(const CheckedRequest& request)
 
 std::unique_ptr<ApiCheck> transaction_listing_check(const CheckedRequest& request) {
   return std::make_unique<TransactionListingCheck>(request);
-}
-
-std::unique_ptr<ApiCheck> write_txn_markers_check(const CheckedRequest& request) {
-  return std::make_unique<WriteTxnMarkersCheck>(request);
 }
 
 }  // namespace muir::server

@@ -4,24 +4,12 @@
 #include <fmt/format.h>
 
 #include "server/broker/links/mirror/item_mirror.h"
-#include "server/config/machine/broker_clock.h"
 #include "server/metadata/links/state_calls.h"
 #include "server/metadata/state/protections.h"
 #include "server/metadata/state/schema_losses.h"
-#include "wire/schema/describe_cluster_request.h"
-#include "wire/schema/describe_cluster_response.h"
 
 namespace muir::server {
 namespace {
-
-// Apache Kafka would log an error for a private call.
-Task<LinkResult<bool>> is_muir(SourceCluster& source) {
-  wire::DescribeClusterRequest request;
-  request.unknown_tagged_fields.add(kBrokerClockTag, {});
-  const auto received = co_await source.call_any<wire::DescribeClusterResponse>(request);
-  if (!received && !received.error().is_final) co_return received.error();
-  co_return (received && received->message.unknown_tagged_fields.find(kBrokerClockTag));
-}
 
 // Returns the resource and the key here, or nothing if the setting is not in the link's scope.
 std::optional<MirrorKey> own_state_key(const MirrorPass& pass, const std::string& name, const std::string& key) {
@@ -56,7 +44,7 @@ Task<LinkResult<>> write_own_state(MirrorPass& pass, const MirrorEdits& edits) {
 
 Task<LinkResult<>> StateMirror::run(MirrorPass& pass) {
   if (!is_source_muir_ && pass.link.phase != LinkPhase::holding) {
-    const auto found = co_await is_muir(pass.source);
+    const auto found = co_await pass.source.shows_its_clock();
     if (!found) co_return found.error();
     is_source_muir_ = *found;
   }

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "server/metadata/calls/kafka_probe.h"
 #include "server/metadata/calls/link_json.h"
 #include "server/transport/client_tls.h"
 #include "server/transport/tokens/token_login.h"
@@ -261,7 +262,29 @@ Task<LinkResult<std::int16_t>> SourceCluster::version_of(NodeId node, wire::ApiK
   co_return std::int16_t{-1};
 }
 
+// Muir can replace a source broker by broker, so only the positive result lasts.
+Task<LinkResult<bool>> SourceCluster::shows_its_clock() {
+  if (has_shown_clock_) co_return true;
+  const auto self = shared_from_this();
+  const wire::DescribeClusterRequest request = clock_request();
+  const auto received = co_await call_any<wire::DescribeClusterResponse>(request);
+  if (!received && !received.error().is_final) co_return received.error();
+  has_shown_clock_ = received && has_clock(received->message);
+  co_return has_shown_clock_;
+}
+
 Task<LinkReply> SourceCluster::call_link(LinkCall link_call) {
+  const auto self = shared_from_this();
+  const auto is_muir = co_await shows_its_clock();
+  if (!is_muir) co_return is_muir.error();
+  if (!*is_muir && !layout_.brokers.empty()) {
+    const NodeId broker = layout_.brokers.begin()->first;
+    const std::string id = std::to_string(broker.value);
+    wire::DescribeConfigsRequest probe;
+    add_own_key(probe, id);
+    const auto settings = co_await call<wire::DescribeConfigsResponse>(broker, probe);
+    if (settings && lacks_own_key(settings->message)) co_return LinkError{"The other cluster is not Muir.", true};
+  }
   KeptTexts texts;
   const auto request = make_link_request(link_call, texts);
   const auto received = co_await call_any<wire::IncrementalAlterConfigsResponse>(request);

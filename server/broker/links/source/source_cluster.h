@@ -80,6 +80,9 @@ class SourceCluster final : public ClusterClient, public std::enable_shared_from
   // Returns the highest version of an API that the node, or for kNoNode any node, has in common with us, or -1.
   Task<LinkResult<std::int16_t>> version_of(NodeId node, wire::ApiKey api);
 
+  // Returns whether the source is a release of Muir that does so: see kafka_probe.h.
+  Task<LinkResult<bool>> shows_its_clock();
+  // Fails with a final error for Apache Kafka, which does not get the call.
   Task<LinkReply> call_link(LinkCall link_call);
   // Returns the salts of the tenants of a Muir, by their prefixes.
   Task<LinkResult<std::map<std::string, std::int64_t>>> producer_id_salts();
@@ -118,6 +121,7 @@ class SourceCluster final : public ClusterClient, public std::enable_shared_from
   std::vector<NodeAddress> addresses_;  // A call to any node tries them in this order.  Never empty.
   Instant turn_end_;
   bool is_closed_ = false;
+  bool has_shown_clock_ = false;
 };
 
 // Returns the error for a call without a response, or else `rejection`.

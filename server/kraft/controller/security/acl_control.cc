@@ -10,8 +10,8 @@
 
 #include "auth/acl/acl_fields.h"
 #include "auth/acl/network.h"
-#include "server/kraft/controller/security/acl_codes.h"
 #include "server/kraft/controller/state/record_batch.h"
+#include "server/metadata/image/acl_codes.h"
 
 namespace muir::server {
 namespace {
