@@ -63,7 +63,9 @@ constexpr TroubleKind kTroubleKinds[] = {
      "Give __remote_log_metadata leaders and enough in-sync replicas, and let the brokers use it.", seconds{10},
      seconds{120}},
     {Job::tiered_owner, "tiered-owner", "This broker neither uploads nor deletes objects, so the disks fill up.",
-     "Check the store's address and credentials. After a restore or a move, run muir tiered take-over.", seconds{3}},
+     "Check the store's address and credentials. After a restore, a move or a return to old disks, run muir tiered "
+     "take-over.",
+     seconds{3}},
     {Job::tiered_read, "tiered-read", "Consumers and new replicas do not get records from the tiered store.",
      "Check the store and its credentials. muir tiered check lists missing objects.", seconds{3}, seconds{120}, true},
     {Job::tiered_state, "tiered-state", "A restore would bring back old settings, users and offsets.",

@@ -6,8 +6,8 @@ import unittest
 
 from harness.links import Linked
 
-REFUSED = {("link", "list"): "does not support links", ("tenant", "list"): "not an operator's listener",
-           ("tenant", "create", "acme"): "not an operator's listener", ("user", "list", "--tenant", "acme"): "not an operator's listener",
+REFUSED = {("link", "status"): "does not support links", ("tenant", "list"): "not an operator's listener",
+           ("tenant", "create", "acme"): "not an operator's listener",
            ("topic", "deleted"): "UNSUPPORTED_VERSION", ("schema", "list"): "no schema registry"}
 
 

@@ -20,7 +20,7 @@ from harness.acl.checks import ALL, CHECKS, CLUSTER, DESCRIBE, GROUP, OPERATIONS
 from harness.broker_process import Broker, default_kind
 from harness.differential.playing import Player
 from harness.proxy_process import Proxy
-from proxy.acl.kafka_checks import KAFKA_CHECKS
+from proxy.acl.further_checks import FURTHER_CHECKS
 from proxy.acl.tables import permissions_through_a_proxy
 
 Responses = list[dict[str, Any]]
@@ -44,6 +44,7 @@ EXCEPTIONS = {
     "CreateAcls": "the proxy's ACLs are in its file",
     "DeleteAcls": "the proxy's ACLs are in its file",
     "AlterClientQuotas": "the proxy's quotas are in its file",
+    "AlterUserScramCredentials": "the proxy's users are in its file",
 }
 
 
@@ -132,10 +133,10 @@ def has_case_for_each_permission() -> bool:
 
 
 def logs_the_same_changes(folder: pathlib.Path) -> bool:
-    """Rejected changes are not compared, because the log leaves them out beyond a rate."""
+    """The log leaves out rejected changes beyond a rate, and a proxy does not see whether a topic is created on demand."""
     def changes_in(log: str) -> set[str]:
         lines = re.findall(r"Change request=(\w+ .* outcome=SUCCESS .* host=127\.1\..*)", (folder / log).read_text(errors="replace"))
-        return {line for line in lines if line.split()[0].title().replace("_", "") not in EXCEPTIONS}
+        return {line for line in lines if line.split()[0].title().replace("_", "") not in EXCEPTIONS and "on demand" not in line}
 
     of_broker, of_proxy = changes_in("broker/broker.log"), changes_in("proxied/proxy/proxy.log")
     for line in sorted(of_broker ^ of_proxy):
@@ -150,7 +151,7 @@ def main() -> int:
     parser.add_argument("--only", nargs="+", default=[""], help="parts of the names of checks")
     options = parser.parse_args()
     is_muir = default_kind() == "muir"
-    CHECKS.extend(KAFKA_CHECKS)
+    CHECKS.extend(FURTHER_CHECKS)
     cases = [Case(number, *what) for number, what in enumerate(acl_cases.all_cases(), 1)
              if any(part in what[0].name for part in options.only)]
     player = Player(options.player)

@@ -4,6 +4,7 @@
 
 import re
 import shutil
+import signal
 import subprocess
 import time
 import unittest
@@ -11,7 +12,7 @@ import unittest
 from harness import private_machine, tiering
 from harness.broker_process import Broker
 from harness.cluster.cluster import Cluster
-from harness.commands import try_muir
+from harness.commands import must_muir, try_muir
 from harness.free_ports import free_ports
 from harness.kafka_messages import produce
 from harness.live_files import file_contents, file_sizes
@@ -150,6 +151,58 @@ class Owners(RestoreCase):
         self.assertIn("are a copy", self.tiered("rebuild", node, f"{root}/copy", "--accept-loss", "--execute", status=1))
         self.assertIn("deleted 0", self.tiered("rebuild", node, f"{root}/link", "--accept-loss", "--execute"))
 
+    def wait_for_next_mark(self, node: Broker, name: str) -> None:
+        """Adds metadata records, instead of waiting for those of a minute."""
+        before = file_contents(self.root, "muir-clusters/*/broker-1")
+        must_muir("topic", "create", name, "-p", "150", "-b", node.address)
+        eventually("the broker has renewed its mark", lambda: file_contents(self.root, "muir-clusters/*/broker-1") != before)
+
+    def test_a_cluster_on_copied_disks_changes_nothing(self) -> None:
+        for copies_running in False, True:
+            self.lose_all_nodes()
+            shutil.rmtree(self.root / "muir-clusters", ignore_errors=True)
+            original = self.start_broker()
+            topic = self.topic().create()
+            topic.fill_store(3)
+            copy, copied = self.second_cluster(f"copy-{copies_running}")
+            shutil.rmtree(copy.data)
+            original.process.send_signal(signal.SIGSTOP) if copies_running else original.stop()
+            shutil.copytree(original.data, copy.data)
+            original.process.send_signal(signal.SIGCONT) if copies_running else original.start()
+            self.wait_for_next_mark(original, "later")
+            end, objects = topic.fill_store(2), objects_in(self.root)
+            copy.start()
+            wait_for_trouble(copy, "copied or old disks")
+            copied.verify(0, 60)
+            self.assertIn("Only the owner", self.tiered("check", copy, "--remove-orphans", "--execute", status=1))
+            self.assertIn("may still run", self.tiered("take-over", copy, "--execute", status=1))
+            copied.delete()
+            let_tasks_run()
+            self.assertEqual(objects_in(self.root), objects)
+            topic.verify(0, end)
+            topic.fill_store(1)
+
+    def test_an_old_copy_of_the_store_at_the_same_url_is_only_read(self) -> None:
+        node = self.start_broker()
+        topic = self.topic().create()
+        topic.fill_store(3)
+        node.stop()
+        shutil.copytree(self.root, self.folder / "copy")
+        node.start()
+        end = topic.fill_store(2)
+        node.stop()
+        self.root.rename(self.folder / "original")
+        (self.folder / "copy").rename(self.root)
+        node.start()
+        wait_for_trouble(node, "an older copy")
+        self.assertIn("lacks 2 segments", self.tiered("take-over", node, "--execute", "--force", status=1))
+        node.stop()
+        shutil.rmtree(self.root)
+        (self.folder / "original").rename(self.root)
+        node.start()
+        topic.verify(0, end)
+        topic.fill_store(1)
+
     def test_a_restore_and_a_take_over_name_what_they_would_lose(self) -> None:
         old = self.start_broker()
         self.topic("quiet").create()
@@ -212,6 +265,8 @@ class Metadata(RestoreCase):
         shutil.rmtree(node.data)
         (self.folder / "backup").rename(node.data)
         node.start()
+        wait_for_trouble(node, "copied or old disks")
+        self.take_over(node)
         self.assertIn("60 79 its log has returned", self.tiered("check", node, status=4))
         self.tiered("rebuild", node, "--execute")
         topic.verify(0, topic.fill_store(3))

@@ -15,7 +15,14 @@ std::optional<StoreClaim> OwnedStore::claim() const {
   return claim_;
 }
 
+void OwnedStore::set_objection(std::string reason) {
+  const std::lock_guard lock(mutex_);
+  objection_ = std::move(reason);
+}
+
 storage::StoreResult<> OwnedStore::check_owner() const {
+  if (const std::lock_guard lock(mutex_); !objection_.empty())
+    return storage::StoreError{storage::StoreError::Kind::rejected, objection_};
   const auto own = claim();
   if (!own) return storage::StoreError{.message = "__remote_log_metadata does not exist yet"};
   const auto verdict = own->check(store_);

@@ -19,6 +19,8 @@ class OwnedStore final : public storage::ObjectStore {
 
   void set_claim(std::optional<StoreClaim> claim);
   std::optional<StoreClaim> claim() const;
+  // Rejects all changes with this reason, unless it is empty.
+  void set_objection(std::string reason);
   // Fails unless this cluster owns the objects.
   storage::StoreResult<> check_owner() const;
   // Fails unless the store has all objects of the segment, with their last bytes.
@@ -43,6 +45,7 @@ class OwnedStore final : public storage::ObjectStore {
   const TieredStore store_;
   mutable std::mutex mutex_;
   std::optional<StoreClaim> claim_;
+  std::string objection_;
 };
 
 }  // namespace muir::server

@@ -36,9 +36,20 @@ Task<void> StoreWatch::check_owner() {
     const auto is_adopted = co_await adopt(*claim, true);
     if (is_adopted && *is_adopted) verdict = co_await pool_.run(check);
   }
-  if (verdict) context_.is_owner = verdict->standing == owner;
+  const BrokerMarks marks(store, *claim);
+  storage::StoreResult<std::string> objection = std::string();
+  if (verdict && verdict->standing == owner) objection = co_await renew_mark(marks);
+  if (!objection) verdict = objection.error();
+  const bool is_copy = objection && !objection->empty();
+  if (is_copy) verdict = StoreClaim::Verdict{reader, *objection};
   const std::string problem = verdict ? verdict->reason : verdict.error().message;
-  troubles().set(Job::tiered_owner, store.description, problem);
+  if (verdict) {
+    context_.is_owner = verdict->standing == owner;
+    context_.broker.owned->set_objection(*objection);
+    // `muir tiered` finds the objection by this subject.
+    troubles().set(Job::tiered_owner, marks.name_of(context_.settings.self), *objection);
+  }
+  troubles().set(Job::tiered_owner, store.description, is_copy ? "" : problem);
   const std::string kind = verdict ? problem : "unavailable";
   if (std::exchange(logged_problem_, kind) != kind && !context_.is_stopping) {
     if (!problem.empty())
@@ -51,6 +62,39 @@ Task<void> StoreWatch::check_owner() {
     if (verdict && verdict->standing != unmarked) co_await pool_.run_paid(remember);
   }
   is_checking_ = false;
+}
+
+// Only a start can change the endpoint of the store.  Later, an old mark is a write that has been delayed.
+Task<storage::StoreResult<std::string>> StoreWatch::renew_mark(const BrokerMarks& marks) {
+  constexpr std::int64_t kRecordsPerMark = 120;  // An idle controller writes so many in a minute.
+  const NodeId self = context_.settings.self;
+  const std::string folder = context_.settings.local_folder;
+  const bool is_first = !has_agreed_with_mark_;
+  bool is_outdated = false;
+  const auto load = [&] {
+    auto loaded = marks.load(self);
+    is_outdated = is_first && loaded && *loaded && marks.is_outdated(**loaded, folder);
+    return loaded;
+  };
+  const auto loaded = co_await pool_.run(load);
+  if (!loaded) co_return loaded.error();
+  if (is_outdated) co_return std::string("the store is an older copy of the one that this broker has used");
+  const std::optional<BrokerMark>& stored = *loaded;
+  const auto own = BrokerMark::of(context_.image(), self);
+  if (!own) co_return storage::StoreError{.message = "this broker is not registered"};
+  if (stored) {
+    const storage::OffsetAndEpoch epoch_end = co_await context_.broker.end_of_metadata_epoch(stored->last_record.epoch);
+    if (own->contradicts(*stored, epoch_end))
+      co_return std::string(
+          "a cluster with newer metadata has used the objects, so this one runs on copied or old disks");
+  }
+  has_agreed_with_mark_ = true;
+  const bool is_due = !stored || stored->incarnation != own->incarnation ||
+                      stored->last_record.offset + kRecordsPerMark <= own->last_record.offset;
+  // A store that rejects writes is reported by the uploads, and deletions may still work.
+  const auto write = [&] { std::ignore = marks.store(self, *own, folder); };
+  if (is_due) co_await pool_.run_paid(write);
+  co_return std::string();
 }
 
 // A store is this cluster's if it has most of its newest segments, or if there are none yet.

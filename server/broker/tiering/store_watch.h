@@ -2,6 +2,7 @@
 
 #include "server/broker/tiering/remote_metadata.h"
 #include "server/broker/tiering/tiered_replica.h"
+#include "server/metadata/tiering/broker_marks.h"
 
 namespace muir::server {
 
@@ -21,10 +22,13 @@ class StoreWatch {
   static constexpr std::size_t kThreads = 3;
 
   Task<storage::StoreResult<bool>> adopt(StoreClaim claim, bool may_be_marked);
+  // Returns why the mark in the store is not from this cluster, or an empty text.
+  Task<storage::StoreResult<std::string>> renew_mark(const BrokerMarks& marks);
 
   TieringContext& context_;
   RemoteMetadata& metadata_;
   bool is_checking_ = false;
+  bool has_agreed_with_mark_ = false;
   std::optional<std::string> logged_problem_;
   Pool pool_{kThreads};
 };

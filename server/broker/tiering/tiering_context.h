@@ -18,6 +18,7 @@
 #include "server/runtime/pool.h"
 #include "server/runtime/troubles.h"
 #include "storage/objects/segment_store.h"
+#include "storage/raft/log_position.h"
 
 namespace muir::server {
 
@@ -42,6 +43,7 @@ struct TieringDependencies {
   SharedKeys* shared_keys = nullptr;          // Null without encryption at rest.
   std::function<Task<bool>()> pass_barrier;   // See MetadataLease.
   std::function<Task<void>()> write_log_starts;
+  std::function<Task<storage::OffsetAndEpoch>(Epoch)> end_of_metadata_epoch;
   std::function<TransferOwner(const std::string& topic)> owner_of;
   // Called once for each attempt.  False postpones the upload to the next round.
   std::function<bool(const std::string& topic, std::uint64_t size_bytes)> may_upload;

@@ -6,6 +6,7 @@
 #include "server/cli/tiered/restored_logs.h"
 #include "server/config/keys/tiered_url.h"
 #include "server/metadata/state/system_topics.h"
+#include "server/metadata/tiering/broker_marks.h"
 #include "storage/objects/segment_manifest.h"
 #include "wire/schema/describe_configs_request.h"
 #include "wire/schema/describe_configs_response.h"
@@ -181,7 +182,7 @@ operations::JsonResult take_over_store(operations::ClusterConnection& cluster, c
   if (!found->claim) return lacks_metadata_topic();
   if (found->verdict.standing == StoreClaim::Standing::owner)
     return with_outcome({}, "This cluster already owns its objects.");
-  if (found->verdict.has_other_owner && !options.ignores_running_owner)
+  if ((found->verdict.has_other_owner || found->verdict.is_copy) && !options.ignores_running_owner)
     if (const auto stopped = check_owner_has_stopped(store, *found->claim); !stopped) return stopped.error();
   if (const std::size_t missing = found->report["missing"].as_array().size(); missing > 0 && !options.accepts_loss)
     return rejection(
@@ -196,7 +197,9 @@ operations::JsonResult take_over_store(operations::ClusterConnection& cluster, c
   if (!options.executes)
     return with_outcome({}, fmt::format("This cluster would own its objects in {}, and apply retention to them.{}",
                                         store.description, kAddExecute));
-  if (const auto taken = found->claim->take(store); !taken) return store_failure(store, taken.error());
+  auto taken = BrokerMarks(store, *found->claim).remove_all();
+  if (taken) taken = found->claim->take(store);
+  if (!taken) return store_failure(store, taken.error());
   return with_outcome(
       {}, fmt::format("This cluster now owns its objects in {}. Uploads and retention begin.", store.description));
 }

@@ -9,11 +9,13 @@
 #include "server/cli/tiered/cluster_backup.h"
 #include "server/cli/tiered/restore_layout.h"
 #include "server/cli/tiered/store_inventory.h"
+#include "server/client/admin/broker_troubles.h"
 #include "server/client/admin/json_values.h"
 #include "server/client/links/link_client.h"
 #include "server/client/tiering/remote_metadata_reader.h"
 #include "server/metadata/state/link_resources.h"
 #include "server/metadata/state/state_catalog.h"
+#include "server/metadata/tiering/broker_marks.h"
 #include "storage/disk/memory_file.h"
 #include "storage/objects/segment_manifest.h"
 #include "storage/tiering/remote_segments.h"
@@ -64,6 +66,8 @@ class StoreCheck {
     found_.claim = *claim;
     const auto before = operations::read_layout(cluster_, std::nullopt);
     if (!before) return before.error();
+    std::vector<operations::OperationError> silent;  // Any one broker can tell.
+    troubles_ = operations::read_troubles(cluster_, *before, {}, silent);
     selected_ = options_.topics;
     for (const auto& [name, topic] : before->topics)
       if (std::ranges::count(options_.topics, name) > 0) selected_.push_back(topic.id.to_string());
@@ -135,13 +139,30 @@ class StoreCheck {
     return true;
   }
 
+  // A take-over removes the marks, and so ends an objection before the broker has noticed that.
+  storage::StoreResult<StoreClaim::Verdict> verdict_of_brokers() const {
+    const BrokerMarks marks(store_, *found_.claim);
+    for (const boost::json::value& trouble : troubles_) {
+      const NodeId broker{trouble.at("broker_id").to_number<std::int32_t>()};
+      if (trouble.at("subject").as_string() != marks.name_of(broker)) continue;
+      const auto mark = marks.load(broker);
+      if (!mark) return mark.error();
+      if (*mark)
+        return StoreClaim::Verdict{.standing = StoreClaim::Standing::reader,
+                                   .reason = std::string(trouble.at("message").as_string()),
+                                   .is_copy = true};
+    }
+    return StoreClaim::Verdict{StoreClaim::Standing::owner};
+  }
+
   storage::StoreResult<> read_owner_and_state() {
     if (const auto is_versioned = store_.objects->is_versioned(); is_versioned && *is_versioned)
       warnings_.emplace_back(
           "The bucket keeps versions. Deleted segments stay and cost money, unless a lifecycle rule removes old "
           "versions.");
     if (!found_.claim) return {};
-    const auto verdict = found_.claim->check(store_);
+    auto verdict = found_.claim->check(store_);
+    if (verdict && verdict->standing == StoreClaim::Standing::owner) verdict = verdict_of_brokers();
     if (!verdict) return verdict.error();
     found_.verdict = *verdict;
     if (verdict->standing == StoreClaim::Standing::reader) {
@@ -383,6 +404,7 @@ class StoreCheck {
   json::array unlisted_, orphaned_, warnings_;
   std::int64_t foreign_count_ = 0;
   StoreFindings found_;
+  boost::json::array troubles_;
 };
 
 }  // namespace

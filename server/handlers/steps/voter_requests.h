@@ -32,7 +32,7 @@ template <class Response>
 Task<Response> refuse_voter_change() {
   Response response;
   response.error_code = wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
-  response.error_message.reset();
+  response.error_message = "Cluster authorization failed.";
   co_return response;
 }
 

@@ -64,6 +64,7 @@ class MetadataQuorum {
   Epoch twin_epoch() const { return core_.state.twin_epoch(); }
   Offset high_watermark() const { return core_.high_watermark; }
   Offset log_end_offset() const { return core_.next_offset; }
+  storage::OffsetAndEpoch end_of_epoch(Epoch epoch) const { return core_.state.log().end_of_epoch(epoch); }
   const Clock& clock() const { return core_.clock; }
   QuorumDescription describe();
 

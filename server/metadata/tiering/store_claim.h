@@ -18,6 +18,7 @@ struct StoreClaim {
     std::string reason;  // Empty for the owner.
     bool has_other_owner = false;
     bool is_released = false;
+    bool is_copy = false;  // A broker says so of the cluster or the store.  check() does not set it.
   };
 
   // `restored_mark` is empty unless the cluster is restored.

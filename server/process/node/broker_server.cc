@@ -86,6 +86,12 @@ TransferOwner transfer_owner_of(const Services& services, const std::string& top
   return {tenant->name(), services.quotas.budget_of(*tenant)};
 }
 
+Task<storage::OffsetAndEpoch> end_of_metadata_epoch(const Services& services, Epoch epoch) {
+  const NodeServices& node = services.get<NodeServices>();
+  const auto read = [&]() -> Task<storage::OffsetAndEpoch> { co_return node.quorum.end_of_epoch(epoch); };
+  co_return co_await call(node.controller_shard, read);
+}
+
 }  // namespace
 
 ConfigResult<std::unique_ptr<BrokerServer>> BrokerServer::open(SharedServer& shared, ControllerChannel& controller) {
@@ -121,6 +127,7 @@ ConfigResult<> BrokerServer::open_tiering(const Services& services) {
   dependencies.shared_keys = shared_keys_;
   dependencies.pass_barrier = [this] { return lease_.pass_barrier(); };
   dependencies.write_log_starts = [this] { return replicas_.write_log_offsets(); };
+  dependencies.end_of_metadata_epoch = std::bind_front(end_of_metadata_epoch, std::cref(services));
   dependencies.owner_of = std::bind_front(transfer_owner_of, std::cref(services));
   dependencies.may_upload = std::bind_front(admit_upload, std::cref(services));
   const NodeDialer dialer = make_dialer(*shared_.shards.front(), "tiering");

@@ -1,6 +1,6 @@
-"""The checks of the APIs that only Apache Kafka serves, in the notation of compat-tests/harness/acl/checks.py."""
+"""The checks that only the matrix of the proxy has, in the notation of compat-tests/harness/acl/checks.py."""
 
-from harness.acl.checks import CLUSTER, CLUSTER_ACTION, DELETE, DESCRIBE, GROUP, READ, TOPIC, Check, check
+from harness.acl.checks import ALTER, CLUSTER, CLUSTER_ACTION, DELETE, DESCRIBE, GROUP, READ, TOPIC, Check, check
 
 MEMBER = "groupId: @g, memberId: AAAAAAAAAAAAAAAAAAAAAQ"
 JOIN_CONSUMER = (f"ConsumerGroupHeartbeat v1 {{{MEMBER}, memberEpoch: 0, rebalanceTimeoutMs: 60000, "
@@ -23,6 +23,7 @@ START = "partitions: [{partitionIndex: 0, startOffset: 0}]"
 ALTER_OFFSETS = f"AlterShareGroupOffsets v0 {{groupId: @g, topics: [{{topicName: @t, {START}}}]}}"
 DELETE_OFFSETS = "DeleteShareGroupOffsets v0 {groupId: @g, topics: [{topicName: @t}]}"
 STATE = "groupId: @g, topics: [{topicId: @id, partitions: [{partition: 0}]}]"
+VOTER = "clusterId: null, voterId: -1, voterDirectoryId: AAAAAAAAAAAAAAAAAAAAEQ"
 TIMING = "An allowed response depends on when the coordinator has computed an assignment, or loaded a partition."
 TOPIC_ID = "Kafka returns the id of a topic that it denies, and the proxy does not."
 
@@ -44,7 +45,11 @@ def of_group_type(name: str, join: str, description: str) -> list[Check]:
     ]
 
 
-KAFKA_CHECKS: list[Check] = [
+FURTHER_CHECKS: list[Check] = [
+    check("AddRaftVoter", CLUSTER, ALTER, f"AddRaftVoter v0 {{{VOTER}, timeoutMs: 1000, listeners: [{{name: C, host: h, port: 1}}]}}"),
+    check("RemoveRaftVoter", CLUSTER, ALTER, f"RemoveRaftVoter v0 {{{VOTER}}}"),
+    check("AlterUserScramCredentials", CLUSTER, ALTER, "AlterUserScramCredentials v0 {deletions: [{name: nobody, mechanism: 1}], upsertions: []}"),
+    check("DeleteTopics by id, its name", TOPIC, DESCRIBE, "DeleteTopics v6 {timeoutMs: 5000, topics: [{name: null, topicId: @id}]}"),
     *of_group_type("ConsumerGroup", JOIN_CONSUMER, "ConsumerGroupDescribe v1"),
     *of_group_type("ShareGroup", JOIN_SHARE, "ShareGroupDescribe v1"),
     *of_group_type("StreamsGroup", JOIN_STREAMS, "StreamsGroupDescribe v0"),

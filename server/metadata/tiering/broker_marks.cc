@@ -1,0 +1,73 @@
+#include "server/metadata/tiering/broker_marks.h"
+
+#include <vector>
+
+#include "storage/stores/file_store.h"
+
+namespace muir::server {
+namespace {
+
+constexpr const char* kBrokerMarkPrefix = "broker-";
+constexpr const char* kLastMarkFile = "muir-tiered-mark";
+
+}  // namespace
+
+std::optional<BrokerMark> BrokerMark::of(const MetadataImage& image, NodeId broker) {
+  const BrokerRegistration* const known = image.cluster.broker(broker);
+  if (known == nullptr) return std::nullopt;
+  return BrokerMark{{image.last_offset, image.last_epoch}, known->incarnation_id.to_string(), known->epoch};
+}
+
+// The second condition finds two clusters that have started from one copy, and whose epochs are equal.
+bool BrokerMark::contradicts(const BrokerMark& stored, storage::OffsetAndEpoch epoch_end) const {
+  const bool is_in_log = stored.last_record.epoch <= epoch_end.epoch && stored.last_record.offset < epoch_end.offset;
+  return !is_in_log || (stored.incarnation != incarnation && broker_epoch <= stored.last_record.offset.value);
+}
+
+std::string BrokerMarks::name_of(NodeId broker) const {
+  return claim_.folder(store_) + kBrokerMarkPrefix + std::to_string(broker.value);
+}
+
+storage::StoreResult<std::optional<BrokerMark>> BrokerMarks::load(NodeId broker) const {
+  const auto stored = StateEntries::load(*store_.objects, name_of(broker));
+  // Without the permission to list, S3 rejects the read of a missing object.
+  if (!stored && !storage::is_lost_object(stored.error()) && stored.error().kind != storage::StoreError::Kind::rejected)
+    return stored.error();
+  if (!stored || stored->text("owner") != claim_.name) return std::optional<BrokerMark>();
+  const storage::OffsetAndEpoch last_record{Offset{stored->number("offset")},
+                                            Epoch{static_cast<std::int32_t>(stored->number("epoch"))}};
+  return std::optional(BrokerMark{last_record, stored->text("incarnation")});
+}
+
+storage::StoreResult<> BrokerMarks::store(NodeId broker, const BrokerMark& mark,
+                                          const std::string& local_folder) const {
+  StateEntries entries{{"owner", claim_.name},
+                       {"offset", std::to_string(mark.last_record.offset.value)},
+                       {"epoch", std::to_string(mark.last_record.epoch.value)},
+                       {"incarnation", mark.incarnation}};
+  if (auto stored = entries.store(*store_.objects, name_of(broker)); !stored) return stored;
+  entries.emplace_back("store", store_.description);
+  const auto files = storage::open_file_store(local_folder);
+  std::ignore = files->remove(std::string(kLastMarkFile) + ".part");
+  std::ignore = entries.store(*files, kLastMarkFile);  // An older file only lets more copies pass.
+  return {};
+}
+
+bool BrokerMarks::is_outdated(const BrokerMark& stored, const std::string& local_folder) const {
+  const auto last = StateEntries::load(*storage::open_file_store(local_folder), kLastMarkFile);
+  return last && last->text("owner") == claim_.name && last->text("store") == store_.description &&
+         stored.last_record.offset.value < last->number("offset");
+}
+
+storage::StoreResult<> BrokerMarks::remove_all() const {
+  std::vector<std::string> names;
+  const std::string prefix = claim_.folder(store_) + kBrokerMarkPrefix;
+  auto done = store_.objects->list(claim_.folder(store_), [&](const storage::ObjectInfo& one) {
+    if (one.name.starts_with(prefix)) names.push_back(one.name);
+  });
+  for (const std::string& name : names)
+    if (done) done = store_.objects->remove(name);
+  return done;
+}
+
+}  // namespace muir::server
