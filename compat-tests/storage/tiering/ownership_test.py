@@ -171,14 +171,16 @@ class Owners(RestoreCase):
             original.process.send_signal(signal.SIGCONT) if copies_running else original.start()
             self.wait_for_next_mark(original, "later")
             end, objects = topic.fill_store(2), objects_in(self.root)
+            original.stop()  # A copy that can reach its original does not start at all.
             copy.start()
             wait_for_trouble(copy, "copied or old disks")
             copied.verify(0, 60)
             self.assertIn("Only the owner", self.tiered("check", copy, "--remove-orphans", "--execute", status=1))
-            self.assertIn("may still run", self.tiered("take-over", copy, "--execute", status=1))
             copied.delete()
             let_tasks_run()
             self.assertEqual(objects_in(self.root), objects)
+            copy.stop()
+            original.start()
             topic.verify(0, end)
             topic.fill_store(1)
 

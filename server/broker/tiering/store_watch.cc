@@ -89,6 +89,7 @@ Task<storage::StoreResult<std::string>> StoreWatch::renew_mark(const BrokerMarks
           "a cluster with newer metadata has used the objects, so this one runs on copied or old disks");
   }
   has_agreed_with_mark_ = true;
+  troubles().clear(Job::tiered_owner, marks.name_of(self));
   const bool is_due = !stored || stored->incarnation != own->incarnation ||
                       stored->last_record.offset + kRecordsPerMark <= own->last_record.offset;
   // A store that rejects writes is reported by the uploads, and deletions may still work.

@@ -66,8 +66,7 @@ class StoreCheck {
     found_.claim = *claim;
     const auto before = operations::read_layout(cluster_, std::nullopt);
     if (!before) return before.error();
-    std::vector<operations::OperationError> silent;  // Any one broker can tell.
-    troubles_ = operations::read_troubles(cluster_, *before, {}, silent);
+    brokers_.brokers = before->brokers;
     selected_ = options_.topics;
     for (const auto& [name, topic] : before->topics)
       if (std::ranges::count(options_.topics, name) > 0) selected_.push_back(topic.id.to_string());
@@ -139,18 +138,22 @@ class StoreCheck {
     return true;
   }
 
-  // A take-over removes the marks, and so ends an objection before the broker has noticed that.
+  // A take-over removes the marks, and so ends an objection before the broker has noticed that.  The broker withdraws
+  // it before it writes a new mark, so the marks are read first.
   storage::StoreResult<StoreClaim::Verdict> verdict_of_brokers() const {
     const BrokerMarks marks(store_, *found_.claim);
-    for (const boost::json::value& trouble : troubles_) {
-      const NodeId broker{trouble.at("broker_id").to_number<std::int32_t>()};
-      if (trouble.at("subject").as_string() != marks.name_of(broker)) continue;
-      const auto mark = marks.load(broker);
+    std::set<std::string> existing;
+    for (const auto& [id, address] : brokers_.brokers) {
+      const auto mark = marks.load(NodeId{id});
       if (!mark) return mark.error();
-      if (*mark)
-        return StoreClaim::Verdict{.standing = StoreClaim::Standing::reader,
-                                   .reason = std::string(trouble.at("message").as_string()),
-                                   .is_copy = true};
+      if (*mark) existing.insert(marks.name_of(NodeId{id}));
+    }
+    std::vector<operations::OperationError> silent;  // Any one broker can tell.
+    for (const boost::json::value& trouble : operations::read_troubles(cluster_, brokers_, {}, silent)) {
+      if (!existing.contains(std::string(trouble.at("subject").as_string()))) continue;
+      return StoreClaim::Verdict{.standing = StoreClaim::Standing::reader,
+                                 .reason = std::string(trouble.at("message").as_string()),
+                                 .is_copy = true};
     }
     return StoreClaim::Verdict{StoreClaim::Standing::owner};
   }
@@ -404,7 +407,7 @@ class StoreCheck {
   json::array unlisted_, orphaned_, warnings_;
   std::int64_t foreign_count_ = 0;
   StoreFindings found_;
-  boost::json::array troubles_;
+  operations::ClusterLayout brokers_;
 };
 
 }  // namespace
