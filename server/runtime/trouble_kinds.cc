@@ -8,6 +8,8 @@ using std::chrono::seconds;
 constexpr TroubleKind kTroubleKinds[] = {
     {Job::audit_log, "audit-log", "Lines of the audit log of a tenant are lost.",
      "Make room in the folder of the audit files, or correct its permissions.", seconds{0}, seconds{300}},
+    {Job::authorizer, "authorizer", "Clients without a cached verdict are rejected, or allowed by allow.on.error.",
+     "Check that OPA or Keycloak runs, and that this node reaches it.", seconds{5}, seconds{120}},
     {Job::compaction, "compaction", "A log is not compacted, and grows.",
      "Remove the cause that the message names. If the trouble stays, restart the broker.", seconds{10}, seconds{120}},
     {Job::coordinator, "coordinator", "The groups or transactions of a partition of an internal topic are not loaded.",

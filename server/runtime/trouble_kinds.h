@@ -10,6 +10,7 @@ namespace muir::server {
 // The background jobs that report to troubles.h.
 enum class Job : std::uint8_t {
   audit_log,
+  authorizer,
   compaction,
   coordinator,
   cruise_control,

@@ -26,7 +26,9 @@ from harness.schema_client import Client, errors_in
 from harness.security.authorization_server import AuthorizationServer, Request, Response
 from harness.security.certificates import Authority
 from harness.security.logins import OAUTH_LOGIN_HANDLER, OAUTH_MODULE, OAUTH_VALIDATOR
+from harness.security.raw_login import log_in
 from harness.security.revocation_list import revocation_list
+from harness.security.sasl_broker import PLAIN_MODULE
 from harness.security.transit_server import TransitServer
 from harness.tenants.hosting import Host
 from harness.tiered_case import KEEPS_LOCAL, TieredCase
@@ -288,6 +290,25 @@ def jwks_endpoint(play: Play) -> None:
     oauth_endpoint(play, "/jwks")
 
 
+def policy_server(play: Play) -> None:
+    server, repaired = play.enterContext(contextlib.closing(AuthorizationServer(play.folder))), threading.Event()
+    server.routes["/allow"] = lambda _: (200, {"result": True}) if repaired.wait(None if play.hangs else 0) else (503, {})
+    play.addCleanup(repaired.set)
+    broker = Broker(play.folder / "node", "muir", listeners={"USERS": "SASL_PLAINTEXT"}, settings={
+        **PATIENT, "authorizer.class.name": "org.openpolicyagent.kafka.OpaAuthorizer", "opa.authorizer.url": f"{server.url}/allow",
+        "super.users": "User:ANONYMOUS", "sasl.enabled.mechanisms": "PLAIN",
+        "listener.name.users.plain.sasl.jaas.config": f'{PLAIN_MODULE} required user_alice="secret";'})
+    play.enterContext(broker)
+
+    def ask() -> None:
+        with contextlib.suppress(ConnectionRefusedError), contextlib.closing(Client(broker.addresses["USERS"])) as alice:
+            log_in(alice.connection, "PLAIN", "alice", "secret")
+            alice.call("Metadata", 9, topics=[{"name": "orders"}], allow_auto_topic_creation=False)
+
+    play.assertEqual(play.appear(broker, ask)["authorizer"]["subject"], "OPA")
+    repaired.set()
+
+
 def tiered_store(play: Play) -> None:
     s3 = play.enterContext(S3Mock())
     broker = play.start_broker(PATIENT | {"rsm.config.storage.s3.api.call.timeout": "600000"}, s3.settings())
@@ -391,6 +412,7 @@ SCENARIOS = [
     Scenario(intact_replica, {"log-gap", "damaged-records"}),
     Scenario(token_endpoint, {"oauth-token", "cruise-control"}),
     Scenario(jwks_endpoint, {"issuer-keys", "cruise-control"}),
+    Scenario(policy_server, {"authorizer"}),
     Scenario(link_source, {"link"}),
     Scenario(tiered_store, {"tiered-gap", "tiered-owner", "tiered-state", "tiered-upload", "tiered-read", "tiered-deletion"}),
     Scenario(follower_sync, {"replication"}, [HANGS]),

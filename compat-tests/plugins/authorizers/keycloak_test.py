@@ -3,11 +3,13 @@
 """Strimzi's Keycloak authorizer with a mock server.  --with-kafka also runs the tables on Apache Kafka with the plug-in,
 and forwards requests between Java and Muir nodes."""
 
+import json
 import threading
 from typing import Any
 
 from harness.broker_process import Broker
 from harness.cluster.cluster import Cluster
+from harness.commands import try_muir
 from harness.free_ports import free_ports
 from harness.polling import eventually
 from harness.raw_connection import accepts_connections
@@ -170,6 +172,21 @@ class KeycloakTest(AuthorizerTest):
         eventually("both are denied", lambda: is_denied(session.next()) and not may(rejected, "read", "a"))
         eventually("a refresh has failed", lambda: self.calls.count("failing") >= 2)
         self.assertTrue(may(failing, "read", "a"))
+
+    def troubles(self) -> str:
+        found = json.loads(try_muir("cluster", "health", "-b", self.broker.address, "-o", "json").stdout)["troubles"]
+        return ", ".join(f"{one['kind']}: {one['message']}" for one in found)
+
+    def test_a_failing_server_is_a_trouble_and_a_rejected_token_is_none(self) -> None:
+        self.start(grants_refresh_period_seconds=1)
+        alice, rejected = self.user("alice", grants("Topic:a")), self.user("rejected", TOKEN_IS_REJECTED)
+        self.assertTrue(may(alice, "describe", "a"))
+        self.responses["alice"] = (503, {})
+        eventually("the trouble", lambda: self.troubles(), pause=0.2)
+        self.assertFalse(may(rejected, "describe", "a"))
+        self.assertEqual(self.troubles(), "authorizer: the response has status 503")
+        self.responses["alice"] = NOT_GRANTED
+        eventually("no trouble", lambda: not self.troubles(), pause=0.2)
 
     def test_the_number_of_calls(self) -> None:
         for reuses in (True, False):

@@ -121,6 +121,15 @@ class OpaTest(AuthorizerTest):
         for rule in ("AuthorizationServer", "NoVerdictFromAuthorizationServer"):
             self.expect_in_log(f"based on rule {rule}")
 
+    def test_an_undefined_rule_denies_only_briefly(self) -> None:
+        alice = self.start()
+        self.outcomes = {"missing": (200, b"{}"), "empty": (200, b""), "denied": False}
+        self.assertEqual([may(alice, "describe", name) for name in [*self.outcomes] * 20], [False] * 60)
+        self.assertLess(self.count("missing"), 10)
+        self.outcomes = {}
+        eventually("the policy is back", lambda: may(alice, "describe", "missing") and may(alice, "describe", "empty"), pause=0.5)
+        self.assertFalse(may(alice, "describe", "denied"))
+
     def expect_in_log(self, text: str) -> None:
         eventually(f"the log has {text}", lambda: text in self.broker.log.read_text())
 

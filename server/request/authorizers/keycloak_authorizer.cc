@@ -10,6 +10,7 @@
 #include "server/request/authorizers/server_calls.h"
 #include "server/runtime/http/http_text.h"
 #include "server/runtime/http/url_fetch.h"
+#include "server/runtime/troubles.h"
 #include "wire/base/thread_count.h"
 
 namespace muir::server {
@@ -57,7 +58,7 @@ class KeycloakAuthorizer final : public RemoteAuthorizer {
         cache_({.period = refreshes() ? settings_.refresh_period : settings_.gc_period,
                 .idle_time_max = settings_.idle_time_max},
                clock),
-        calls_(clock),
+        calls_("Keycloak", clock),
         refreshers_(start_pool_threads(settings_.refresh_threads, [this](std::size_t) { refresh_until_stopped(); })) {}
 
   ~KeycloakAuthorizer() override {
@@ -84,7 +85,7 @@ class KeycloakAuthorizer final : public RemoteAuthorizer {
       if (fetched.known.grants == nullptr) fetched = fetch(user, token);
     };
     const bool has_run = co_await calls_.run(user, job);
-    if (!has_run) log_failure("too many calls are waiting");
+    if (!has_run) calls_.log_failure("too many calls are waiting");
     verdicts->known = fetched.known;
     verdicts->is_server_unavailable = fetched.known.grants == nullptr && is_outage(fetched.error_status);
     if (verdicts->is_server_unavailable) verdicts->otherwise = Verdict::denied_on_error;
@@ -98,7 +99,6 @@ class KeycloakAuthorizer final : public RemoteAuthorizer {
   };
 
   bool refreshes() const { return settings_.refresh_period.count() > 0; }
-  void log_failure(std::string_view reason) { calls_.log_failure("Keycloak", reason); }
 
   // After any other failure the user keeps the earlier grants.
   void refresh_until_stopped() {
@@ -118,29 +118,31 @@ class KeycloakAuthorizer final : public RemoteAuthorizer {
   }
 
   Fetched fetch_once(const std::string& user, const GrantsCache::TokenPtr& token) {
+    if (!std::ranges::all_of(token->text, [](char c) { return c > ' ' && c <= '~'; })) {
+      calls_.log_failure("the client's token has characters that an HTTP header cannot have");
+      return {};
+    }
     const auto response = post(token->text);
-    if (!response) {
-      log_failure(response.error().message);
-      return {};
-    }
-    if (response->status == kNothingIsGranted) return {cache_.put(user, token, {})};
-    if (response->status != 200) {
-      log_failure(fmt::format("the response has status {}", response->status));
-      return {.error_status = response->status};
-    }
-    auto grants = KeycloakGrants::parse(response->body, settings_.cluster_name);
-    if (!grants) {
-      log_failure("the response is not a JSON array");
-      return {};
-    }
+    if (!response) return failed(response.error().message);
+    const int status = response->status;
+    if (status != 200 && status != kNothingIsGranted)
+      return failed(fmt::format("the response has status {}", status), status);
+    auto grants = status == 200 ? KeycloakGrants::parse(response->body, settings_.cluster_name) : KeycloakGrants();
+    if (!grants) return failed("the response is not a JSON array");
+    calls_.note_outcome("");
     if (const auto& name = grants->invalid_name())
-      log_failure(fmt::format("the resource '{}' does not have the form [kafka-cluster:NAME,]TYPE:NAME", *name));
+      calls_.log_failure(fmt::format("the resource '{}' does not have the form [kafka-cluster:NAME,]TYPE:NAME", *name));
     return {cache_.put(user, token, std::move(*grants))};
   }
 
+  // A server that rejects the token of one client is in order.
+  Fetched failed(std::string_view reason, std::optional<int> status = std::nullopt) {
+    is_token_rejected(status) ? calls_.log_failure(reason) : calls_.note_outcome(reason);
+    return {.error_status = status};
+  }
+
   HttpCallResult post(const std::string& token) const {
-    if (!std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; }))
-      return HttpCallError{"the client's token has characters that an HTTP header cannot have"};
+    const Troubles::Attempt attempt(Job::authorizer, "Keycloak");
     HttpCall call = settings_.call;
     call.deadline = std::chrono::steady_clock::now() + call.connect_timeout + call.read_timeout;
     call.response_bytes_max = kGrantsResponseBytesMax;

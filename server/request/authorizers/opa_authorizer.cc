@@ -29,6 +29,9 @@ namespace {
 
 constexpr std::chrono::seconds kOpaCallTimeMax{5};      // As in the plug-in.
 constexpr std::chrono::seconds kOpaRequestTimeMax{60};  // For all calls of one request.
+// An undefined rule may be a missing policy.  It is cached briefly, because it is also how a rule without a default
+// denies.
+constexpr std::chrono::seconds kUndefinedLifetimeMax{5};
 constexpr std::size_t kOpaResponseBytesMax = 1 << 20;
 
 struct TimedVerdict {
@@ -39,17 +42,14 @@ struct TimedVerdict {
 class OpaAuthorizer final : public RemoteAuthorizer {
  public:
   OpaAuthorizer(OpaSettings settings, const Clock& clock)
-      : settings_(std::move(settings)),
-        clock_(clock),
-        cache_(settings_.cache_size_max, settings_.cache_lifetime),
-        calls_(clock) {}
+      : settings_(std::move(settings)), clock_(clock), cache_(settings_.cache_size_max), calls_("OPA", clock) {}
 
   Task<std::shared_ptr<Verdicts>> begin(RequestContext& ctx) override;
   bool uses_acls() const override { return false; }
   void stop() override { calls_.stop(); }
 
   Instant now() const { return clock_.now(); }
-  void log_failure(std::string_view reason) { calls_.log_failure("OPA", reason); }
+  void log_failure(std::string_view reason) { calls_.log_failure(reason); }
 
   TimedVerdict cached(const std::string& client, const std::string& action) {
     const auto found = cache_.find(client, action, now());
@@ -82,18 +82,22 @@ class OpaAuthorizer final : public RemoteAuthorizer {
                                                    .trusted_pem = settings_.trusted_pem});
     if (!response) return on_error(response.error().message);
     last_response_ = now();
-    const std::optional<bool> is_allowed = opa_result(response->body);
-    if (!is_allowed) return on_error(fmt::format("the response with status {} is not JSON", response->status));
-    if (response->status / 100 != 2) {  // An error in the policy.  The plug-in denies despite allow.on.error.
-      log_failure(fmt::format("the response has status {}", response->status));
-      return {Verdict::denied_on_error};
-    }
-    return {*is_allowed ? Verdict::allowed : Verdict::denied, cache_.put(client, action, *is_allowed, now())};
+    const OpaResult result = opa_result(response->body);
+    if (result == OpaResult::not_json)
+      return on_error(fmt::format("the response with status {} is not JSON", response->status));
+    const bool has_failed = response->status / 100 != 2;
+    calls_.note_outcome(has_failed ? fmt::format("the response has status {}", response->status) : "");
+    if (has_failed)
+      return {Verdict::denied_on_error};  // The plug-in denies after an error in the policy, despite allow.on.error.
+    Instant::duration lifetime = settings_.cache_lifetime;
+    if (result == OpaResult::undefined) lifetime = std::min<Instant::duration>(lifetime, kUndefinedLifetimeMax);
+    const bool is_allowed = result == OpaResult::allowed;
+    return {is_allowed ? Verdict::allowed : Verdict::denied, cache_.put(client, action, is_allowed, now(), lifetime)};
   }
 
   TimedVerdict on_error(std::string_view reason) {
     if (calls_.is_stopped()) return {};
-    log_failure(reason);
+    calls_.note_outcome(reason);
     return {settings_.allows_on_error ? Verdict::allowed_on_error : Verdict::denied_on_error};
   }
 

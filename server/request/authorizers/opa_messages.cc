@@ -43,17 +43,17 @@ std::string opa_query(RequestContext& ctx, const OpaAction& action) {
   return json::serialize(query);
 }
 
-std::optional<bool> opa_result(std::string_view body) {
-  if (trim(body).empty()) return false;
+OpaResult opa_result(std::string_view body) {
+  if (trim(body).empty()) return OpaResult::undefined;
   boost::system::error_code error;
   const json::value document = json::parse(body, error);
-  if (error) return std::nullopt;
+  if (error) return OpaResult::not_json;
   const json::value* const result = json_members::find(document, "result");
-  if (result == nullptr) return false;
-  // The plug-in also converts these two types.
-  if (result->is_string()) return trim(result->get_string()) == "true";
-  if (result->is_int64()) return result->get_int64() != 0;
-  return result->is_bool() && result->get_bool();
+  if (result == nullptr) return OpaResult::undefined;
+  // The plug-in also converts strings and integers.
+  const bool is_allowed = *result == true || (result->is_string() && trim(result->get_string()) == "true") ||
+                          (result->is_int64() && result->get_int64() != 0);
+  return is_allowed ? OpaResult::allowed : OpaResult::denied;
 }
 
 }  // namespace muir::server

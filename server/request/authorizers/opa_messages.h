@@ -1,6 +1,6 @@
 #pragma once
 
-#include <optional>
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -19,7 +19,9 @@ struct OpaAction {
 
 std::string opa_query(RequestContext& ctx, const OpaAction& action);
 
-// Returns whether a response allows the action, or nothing if it is not JSON.  One without `result` denies.
-std::optional<bool> opa_result(std::string_view body);
+// A rule is undefined if it has no default and does not apply, and while OPA has not loaded its policy.
+enum class OpaResult : std::uint8_t { denied, allowed, undefined, not_json };
+
+OpaResult opa_result(std::string_view body);
 
 }  // namespace muir::server

@@ -1,6 +1,7 @@
 #include "server/request/authorizers/server_calls.h"
 
 #include "server/runtime/log.h"
+#include "server/runtime/troubles.h"
 
 namespace muir::server {
 
@@ -32,13 +33,18 @@ void ServerCalls::leave(const std::string& client) {
   if (--entry->second.calls == 0) clients_.erase(entry);
 }
 
-void ServerCalls::log_failure(std::string_view server, std::string_view reason) {
+void ServerCalls::log_failure(std::string_view reason) {
   {
     const std::lock_guard lock(mutex_);
     if (is_stopped() || !failures_.admits(clock_.now())) return;
   }
-  log_warn("Failed to get a verdict from the authorization server", field("server", server), field("why", reason),
+  log_warn("Failed to get a verdict from the authorization server", field("server", server_), field("why", reason),
            field("not_logged_before", failures_.left_out()));
+}
+
+void ServerCalls::note_outcome(std::string_view failure) {
+  if (!failure.empty()) log_failure(failure);
+  troubles().set(Job::authorizer, server_, failure);
 }
 
 }  // namespace muir::server

@@ -22,7 +22,7 @@ class ServerCalls {
   static constexpr std::size_t kThreads = 8;
   static constexpr std::chrono::seconds kQueueTimeMax{5};
 
-  explicit ServerCalls(const Clock& clock) : clock_(clock) {}
+  ServerCalls(const char* server, const Clock& clock) : server_(server), clock_(clock) {}
 
   // Returns false, and does not run `call`, after stop() or if it has waited in the queue for kQueueTimeMax.
   Task<bool> run(std::string client, std::function<void()> call);
@@ -31,8 +31,10 @@ class ServerCalls {
   bool is_stopped() const { return stop_.stop_requested(); }
   std::stop_token stop_token() const { return stop_.get_token(); }
 
-  // Logs a few failures in each period.  May be called on any thread.
-  void log_failure(std::string_view server, std::string_view reason);
+  // Logs a few failures in each period.  Any thread may call these two functions.
+  void log_failure(std::string_view reason);
+  // Logs a failure of the server itself and reports it as a trouble, which an empty `failure` ends.
+  void note_outcome(std::string_view failure);
 
  private:
   struct Client final : CpuOwner {
@@ -45,6 +47,7 @@ class ServerCalls {
   const Client& enter(const std::string& client);
   void leave(const std::string& client);
 
+  const char* const server_;
   const Clock& clock_;
   std::stop_source stop_;
   std::mutex mutex_;

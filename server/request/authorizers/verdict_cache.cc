@@ -13,14 +13,14 @@ std::optional<VerdictCache::Cached> VerdictCache::find(std::string_view client, 
   return entry->second->verdict;
 }
 
-Instant VerdictCache::put(const std::string& client, const std::string& action, bool is_allowed, Instant now) {
+Instant VerdictCache::put(const std::string& client, const std::string& action, bool is_allowed, Instant now,
+                          Instant::duration lifetime) {
   if (size_max_ == 0) return now;
   const std::lock_guard lock(mutex_);
   remove(client, action);
   const auto owner = clients_.try_emplace(client).first;
   Client& own = owner->second;
-  const auto entry =
-      own.by_use.insert(own.by_use.end(), Entry{owner->first, action, {is_allowed, now + lifetime_}, {}});
+  const auto entry = own.by_use.insert(own.by_use.end(), Entry{owner->first, action, {is_allowed, now + lifetime}, {}});
   entry->age = by_age_.insert(by_age_.end(), &*entry);
   own.by_action.emplace(entry->action, entry);
   resize(owner, own.size + entry->size());
@@ -29,7 +29,7 @@ Instant VerdictCache::put(const std::string& client, const std::string& action, 
     if (victim->verdict.expiry > now) victim = &clients_.find(clients_by_size_.rbegin()->second)->second.by_use.front();
     remove(victim->client, victim->action);
   }
-  return now + lifetime_;
+  return now + lifetime;
 }
 
 void VerdictCache::remove(std::string_view client, std::string_view action) {

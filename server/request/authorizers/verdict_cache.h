@@ -14,7 +14,7 @@
 
 namespace muir::server {
 
-// Keeps verdicts for a fixed time.  A full cache removes the least recently used verdict of the client that has the
+// Keeps verdicts until they expire.  A full cache removes the least recently used verdict of the client that has the
 // most, so a client that names new resources in a loop displaces only its own.  May be used on any thread.
 class VerdictCache {
  public:
@@ -26,12 +26,13 @@ class VerdictCache {
     Instant expiry{};
   };
 
-  VerdictCache(std::size_t size_max, Instant::duration lifetime) : size_max_(size_max), lifetime_(lifetime) {}
+  explicit VerdictCache(std::size_t size_max) : size_max_(size_max) {}
 
   std::optional<Cached> find(std::string_view client, std::string_view action, Instant now);
 
   // Returns when the verdict expires.
-  Instant put(const std::string& client, const std::string& action, bool is_allowed, Instant now);
+  Instant put(const std::string& client, const std::string& action, bool is_allowed, Instant now,
+              Instant::duration lifetime);
 
  private:
   struct Entry;
@@ -54,7 +55,6 @@ class VerdictCache {
   void resize(Clients::iterator client, std::size_t size);
 
   const std::size_t size_max_;
-  const Instant::duration lifetime_;
   std::mutex mutex_;
   Clients clients_;
   std::set<std::pair<std::size_t, std::string_view>> clients_by_size_;
