@@ -92,17 +92,13 @@ bool is_for_us(const json::object& claims, const JwtRules& rules) {
   return std::ranges::any_of(rules.audiences, is_named);
 }
 
-// Returns whether the scope is a text, or an array of distinct texts, none of them blank.  Another type counts as none.
+// Returns false for an array that has anything but distinct texts.  Keycloak writes an empty text if there is no scope.
 bool has_valid_scope(const json::object& claims, const JwtRules& rules) {
   const json::value* scope = claims.if_contains(rules.scope_claim);
-  if (scope == nullptr) return true;
-  if (scope->is_string()) return !trim(scope->get_string()).empty();
-  const json::array* several = scope->if_array();
-  if (several == nullptr) return true;
+  if (scope == nullptr || !scope->is_array()) return true;
   std::unordered_set<std::string_view> seen;
-  return std::ranges::all_of(*several, [&](const json::value& value) {
-    const json::string* text = value.if_string();
-    return text != nullptr && !trim(*text).empty() && seen.insert(trim(*text)).second;
+  return std::ranges::all_of(scope->get_array(), [&](const json::value& value) {
+    return value.is_string() && seen.insert(trim(value.get_string())).second;
   });
 }
 

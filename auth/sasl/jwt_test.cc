@@ -245,9 +245,9 @@ TEST(Jwt, IssuerAudienceSubjectAndScopeMustFit) {
   other.subject_claim = "name";
   EXPECT_FALSE(is_taken(token, other));
   EXPECT_TRUE(is_taken(rsa().token(claims(R"(,"name":"bob")"), "RS256"), other));
-  for (const char* scope : {R"(["a","a"])", R"(["a"," a"])", R"(["a",""])", "[1]", R"("")", R"(" ")"})
+  for (const char* scope : {R"(["a","a"])", R"(["a"," a"])", "[1]"})
     EXPECT_FALSE(is_taken(rsa().token(claims(fmt::format(R"(,"scope":{})", scope)), "RS256"))) << scope;
-  for (const char* scope : {R"("a b")", R"(["a","b"])", "[]", "1"})
+  for (const char* scope : {R"("a b")", R"(["a","b"])", "[]", "1", "null", R"("")", R"(" ")", R"([""])", R"(["a",""])"})
     EXPECT_TRUE(is_taken(rsa().token(claims(fmt::format(R"(,"scope":{})", scope)), "RS256"))) << scope;
 }
 

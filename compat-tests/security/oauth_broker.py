@@ -18,11 +18,12 @@ class OAuthBroker(SaslBroker):
     MECHANISMS = ("OAUTHBEARER",)
     issuer = None
     keys_url = None
+    options = ""
     expected = (f"{PREFIX}.sasl.oauthbearer.expected.audience={Issuer.AUDIENCE}",
                 f"{PREFIX}.sasl.oauthbearer.expected.issuer={Issuer.URL}")
 
     def more_lines(self):
-        return [*super().more_lines(), f"{PREFIX}.sasl.jaas.config={OAUTH_MODULE} required;",
+        return [*super().more_lines(), f"{PREFIX}.sasl.jaas.config={OAUTH_MODULE} required {self.options};",
                 f"{PREFIX}.sasl.server.callback.handler.class={OAUTH_VALIDATOR}",
                 f"{PREFIX}.sasl.oauthbearer.jwks.endpoint.url={self.keys_url or self.issuer.file.as_uri()}",
                 *self.expected, "sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms=500"]

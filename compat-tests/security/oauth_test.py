@@ -44,6 +44,11 @@ class OAuth(TokenLogins):
         self.assertEqual((error, text), (0, ""))
         self.assertTrue(0 < lifetime <= 600_000, lifetime)
 
+    def test_an_empty_scope_is_no_error(self):
+        if os.environ.get("BROKER_KIND", "muir") != "muir":
+            self.skipTest("Apache Kafka rejects it")
+        self.assertEqual(self.log_in(self.issuer.token(claims=self.issuer.claims(scope="")))[:2], (0, ""))
+
     def test_a_wrong_token_does_not(self):
         issuer, now = self.issuer, int(time.time())
         issuer.add_key("stranger")
@@ -111,10 +116,12 @@ class Keys(http.server.BaseHTTPRequestHandler):
 class OAuthByHttps(TokenLogins):
     """Whose certificate the server shows decides whether its keys are taken."""
 
-    def broker_with_keys_of(self, authority):
+    def broker_with_keys_of(self, authority, options_for=lambda _: {}):
+        """`options_for` returns the options of the login module for the authority of the issuer."""
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="oauth-https-")))
         trusted = Authority(folder / "trusted")
-        identity = (trusted if authority == "trusted" else Authority(folder / authority, authority)).server("issuer")
+        certifying = trusted if authority == "trusted" else Authority(folder / authority, authority)
+        identity = certifying.server("issuer")
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Keys)
         server.issuer = OAuthBroker.issuer = Issuer(folder)
         server.issuer.publish("key-1")
@@ -129,6 +136,7 @@ class OAuthByHttps(TokenLogins):
         self.enterContext(unittest.mock.patch.dict(os.environ, SSL_CERT_FILE=str(trusted.certificate)))
         self.broker = OAuthBroker(folder / "broker")
         self.broker.keys_url = f"https://localhost:{server.server_port}/keys"
+        self.broker.options = " ".join(f'{key}="{value}"' for key, value in options_for(certifying).items())
         self.addCleanup(self.broker.kill)
         self.broker.start()
         return server.issuer
@@ -136,6 +144,21 @@ class OAuthByHttps(TokenLogins):
     def test_keys_come_from_a_server_that_is_known(self):
         issuer = self.broker_with_keys_of("trusted")
         self.assertEqual(self.log_in(issuer.token())[:2], (0, ""))
+
+    def test_the_login_module_names_the_authority_of_a_company(self):
+        for kind in "PEM", "JKS", "PKCS12":
+            issuer = self.broker_with_keys_of("company", lambda authority, kind=kind: authority.trust_settings(kind))
+            self.assertEqual(self.log_in(issuer.token())[:2], (0, ""), kind)
+
+    def test_its_trust_store_replaces_the_authorities_of_the_system(self):
+        other = Authority(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="oauth-other-"))), "other")
+        issuer = self.broker_with_keys_of("trusted", lambda _: other.trust_settings("PEM"))
+        self.assertEqual(self.log_in(issuer.token())[1], UNAVAILABLE)
+
+    def test_a_trust_store_that_cannot_be_read_is_a_warning(self):
+        issuer = self.broker_with_keys_of("trusted", lambda authority: {"ssl.truststore.location": f"{authority.certificate}.absent"})
+        self.assertEqual(self.log_in(issuer.token())[:2], (0, ""))
+        self.assertRegex(self.broker.log.read_text(), r"ignores ssl.truststore.*\.absent")
 
     def test_keys_come_from_no_other(self):
         issuer = self.broker_with_keys_of("stranger")

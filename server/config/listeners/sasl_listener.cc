@@ -45,11 +45,10 @@ bool has_only_other_mechanisms(const ListenerKeys& keys) {
   return file.is_named() && file.unknown_modules(sections_of(keys)).empty();
 }
 
-ConfigResult<std::optional<auth::JaasEntry>> read_jaas(const ListenerKeys& keys, const KnownMechanism& mechanism) {
+ConfigResult<std::optional<auth::JaasEntry>> read_jaas(const ListenerKeys& keys, const KnownMechanism& mechanism,
+                                                       bool is_needed) {
   const std::string key = to_lower(mechanism.name) + ".sasl.jaas.config";
   const std::string* text = keys.find(key);
-  const bool is_needed = mechanism.module == Module::plain || mechanism.module == Module::kerberos ||
-                         names_strimzi_handler(keys, mechanism.name);
   if (text == nullptr && !is_needed) return std::optional<auth::JaasEntry>();
   if (text == nullptr) return LoginConfigFile::of_process().find(sections_of(keys), mechanism.module);
   auto entry = auth::parse_jaas(*text);
@@ -96,6 +95,18 @@ ConfigResult<> read_plain(const ListenerKeys& keys, const ListenerKeys& file_key
   return {};
 }
 
+// `keys` are those of the file, because a request must not make a broker read its files.  Earlier releases ignored the
+// trust store, so one that cannot be read does not stop the start.
+std::string issuer_authorities(const ListenerKeys& keys, std::vector<std::string>& warnings) {
+  const auto jaas = read_jaas(keys, {"OAUTHBEARER", Module::oauth_bearer}, true);
+  auto trusted = jaas && *jaas ? read_issuer_authorities((*jaas)->options) : std::string();
+  if (trusted) return std::move(*trusted);
+  warnings.push_back(
+      fmt::format("Listener {} ignores ssl.truststore.* and trusts the system's CAs for its token issuer: {}",
+                  keys.listener(), trusted.error().message));
+  return {};
+}
+
 // Tenants have their own users and issuers, so a listener that `has_tenants` needs none.
 ConfigResult<> read_mechanism(const ListenerKeys& keys, const ListenerKeys& file_keys, const std::string& name,
                               bool has_tenants, SaslListenerConfig& to, std::vector<std::string>& warnings) {
@@ -104,7 +115,9 @@ ConfigResult<> read_mechanism(const ListenerKeys& keys, const ListenerKeys& file
     return unprotected_listener(
         fmt::format("sasl.enabled.mechanisms={} is not supported by this version: the supported mechanisms are {}",
                     name, fmt::join(std::views::transform(kKnownMechanisms, &KnownMechanism::name), ", ")));
-  auto jaas = read_jaas(keys, *known);
+  const bool needs_jaas =
+      known->module == Module::plain || known->module == Module::kerberos || names_strimzi_handler(keys, name);
+  auto jaas = read_jaas(keys, *known, needs_jaas);
   if (!jaas) return jaas.error();
   const auto max_reauth = keys.milliseconds(name, "connections.max.reauth.ms");
   if (!max_reauth) return max_reauth.error();
@@ -127,6 +140,8 @@ ConfigResult<> read_mechanism(const ListenerKeys& keys, const ListenerKeys& file
     auto oauth = read_oauth(file_keys, name, warnings);
     if (!oauth) return oauth.error();
     to.oauth = std::move(*oauth);
+    if (to_lower(to.oauth->jwks_url).starts_with("https:"))
+      to.oauth->trusted_pem = issuer_authorities(file_keys, warnings);
   }
   to.enabled.push_back(name);
   to.mechanisms[name] = std::move(mechanism);

@@ -7,7 +7,9 @@
 
 #include <fmt/format.h>
 
+#include "auth/tls/stores/trusted_pem.h"
 #include "server/config/files/config_text.h"
+#include "server/config/keys/client_keys.h"
 
 namespace muir::server {
 namespace {
@@ -112,6 +114,15 @@ ConfigResult<SaslListenerConfig::OAuth> read_oauth(const ListenerKeys& keys, std
   if (!retry) return retry.error();
   return SaslListenerConfig::OAuth{**url, std::move(*rules),
                                    std::make_shared<auth::KeyRing>(auth::KeyRing::Intervals{*refresh, *retry})};
+}
+
+ConfigResult<std::string> read_issuer_authorities(const ConfigMap& options) {
+  const ClientKeys keys{options};
+  auto trusted =
+      auth::read_trusted_pem({keys.text("ssl.truststore.type", "JKS"), keys.optional("ssl.truststore.location"),
+                              keys.optional("ssl.truststore.password"), keys.optional("ssl.truststore.certificates")});
+  if (!trusted) return invalid_config("the trust store in sasl.jaas.config: " + trusted.error().message);
+  return std::move(*trusted);
 }
 
 ConfigResult<> check_token_claims(const BrokerConfig& config) {

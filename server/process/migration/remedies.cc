@@ -110,7 +110,7 @@ std::string remedy_for_mechanism(const std::string& mechanism, const ListenerKey
   if (mechanism == "OAUTHBEARER") {
     return fmt::format(
         "Set sasl.oauthbearer.jwks.endpoint.url, sasl.oauthbearer.expected.issuer and "
-        "sasl.oauthbearer.expected.audience. Options in the JAAS settings are not read. {}",
+        "sasl.oauthbearer.expected.audience. Of the JAAS options, only ssl.truststore.* are read. {}",
         removal);
   }
   return fmt::format(

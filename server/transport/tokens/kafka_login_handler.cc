@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
-#include "auth/tls/stores/trusted_pem.h"
 #include "server/config/files/config_text.h"
 #include "server/config/keys/client_keys.h"
+#include "server/config/listeners/sasl_oauth.h"
 #include "server/runtime/http/http_text.h"
 #include "server/transport/tokens/login_handlers.h"
 
@@ -54,10 +54,8 @@ ConfigResult<> read_issuer_trust(const ClientKeys& options, TokenEndpoint& endpo
                            "ssl.enabled.protocols", "ssl.provider"})
     if (options.optional(name))
       return invalid_config(fmt::format("{} in sasl.jaas.config is not supported for a token issuer", name));
-  auto trusted = auth::read_trusted_pem(
-      {options.text("ssl.truststore.type", "JKS"), options.optional("ssl.truststore.location"),
-       options.optional("ssl.truststore.password"), options.optional("ssl.truststore.certificates")});
-  if (!trusted) return invalid_config("the trust store in sasl.jaas.config: " + trusted.error().message);
+  auto trusted = read_issuer_authorities(options.map);
+  if (!trusted) return trusted.error();
   endpoint.trusted_pem = std::move(*trusted);
   return {};
 }
