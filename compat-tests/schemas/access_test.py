@@ -5,12 +5,14 @@
 import contextlib
 import itertools
 import json
+import re
 import secrets
 import ssl
 import unittest
 
-from harness.console_node import AUTHORIZER
-from harness.fake_registry import framed
+from harness.commands import try_muir
+from harness.console_node import AUTHORIZER, Console
+from harness.fake_registry import FakeRegistry, framed
 from harness.meter import resident_mib
 from harness.polling import eventually
 from harness.registry import Registry, avro_record, basic, request_for
@@ -126,6 +128,32 @@ class Access(RegistryCase):
         self.assertEqual([word for word in ("private", "acme_", "zenith", "READONLY", side.cluster.cluster_id) if word in shown], [])
         side.muir("tenant", "suspend", "zenith")
         eventually("the suspension", lambda: code_of(zenith) == 401)
+
+    def test_the_operator_reads_and_writes_the_records_of_a_tenant_by_its_schemas(self) -> None:
+        side = self.prepare(has_tenants=True)
+        acme, operator = self.launch(), self.connect(side.bootstrap)
+        self.assertEqual([acme.add("t-value", avro_record(amount="long")), operator.add("other__t-value", avro_record(degrees="long")),
+                          operator.add("more", avro_record(secret="long"))], [1, 1, 2])
+        for name in "t", "other__t":  # The tenant's own names may look like stored ones.
+            side.create_topic(name)
+            self.assertEqual(self.rejected(name, [framed(1, b"\2"), framed(2, b"\2")]), {})
+        side.muir("topic", "create", "other__t")
+        for name, schema, record in (("acme__t", "latest", '{"amount":2}'), ("acme__t", "1", '{"amount":3}'),
+                                     ("other__t", "latest", '{"degrees":4}')):
+            side.muir("produce", "-t", name, "--value-schema", schema, given=record)
+        shown = side.try_muir("consume", "-t", "acme__t", "-t", "other__t", "-e", "--decode").stdout
+        self.assertCountEqual(re.findall(r"{.*}", shown), ['{"amount":1}', '{"amount":2}', '{"amount":3}', '{"degrees":4}'])
+        self.assertIn('{"amount":1}', try_muir("consume", "-t", "other__t", "-e", "--decode", "-b", side.client_bootstrap).stdout)
+
+    def test_a_console_uses_another_registry_only_for_the_topics_of_the_operator(self) -> None:
+        side, console, other = self.prepare(has_tenants=True), Console(), self.enterContext(FakeRegistry())
+        side.nodes[0].settings |= {"muir.admin.listener": console.address, "muir.admin.console.schema.registry.url": other.url}
+        self.assertEqual([self.launch().add("t-value", avro_record(amount="long")), other.add(avro_record(degrees="long"))], [1, 1])
+        side.create_topic("t")
+        side.muir("topic", "create", "other__t")
+        for name, field in ("acme__t", "amount"), ("other__t", "degrees"):
+            side.muir("produce", "-t", name, given=framed(1, b"\2").decode())
+            self.assertIn(field, json.dumps(console.get(f"topics/{name}/messages")["messages"]))
 
     def test_the_schemas_of_a_tenant_are_encrypted_and_deleted_with_it(self) -> None:
         side = self.prepare(has_tenants=True)

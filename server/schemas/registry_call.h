@@ -18,8 +18,10 @@ struct RegistryCall {
   std::vector<std::string> path;  // The decoded segments.
   std::map<std::string, std::string, std::less<>> query;
   std::string body;
+  // If this is the prefix of a tenant's stored names, the operator reads the registry of that tenant.  HTTP has none.
+  std::string prefix{};
 };
-BOOST_DESCRIBE_STRUCT(RegistryCall, (), (method, path, query, body))
+BOOST_DESCRIBE_STRUCT(RegistryCall, (), (method, path, query, body, prefix))
 
 struct RegistryReply {
   int status = 200;

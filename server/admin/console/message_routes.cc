@@ -60,7 +60,7 @@ class RequestedRecord {
     const std::string schema = named == nullptr     ? "latest"
                                : named->is_string() ? std::string(named->get_string())
                                                     : json::serialize(*named);
-    const auto encoder = RecordEncoder::open(*registry_of(call_), schema, fmt::format("{}-{}", call_.name, name));
+    const auto encoder = RecordEncoder::open(*registry_of(call_), schema, call_.name, name);
     const auto bytes = encoder ? encoder->encode(json_members::text(data, "json"), json_members::text(data, "message"))
                                : client_error("has no schema: " + encoder.error().message);
     if (bytes) return decoded_.emplace_back(as_bytes(*bytes).begin(), as_bytes(*bytes).end());

@@ -1,8 +1,10 @@
 #include <boost/json/serialize.hpp>
 
 #include "server/admin/console/api_call.h"
+#include "server/client/admin/tenant_client.h"
 #include "server/client/schemas/schema_registry.h"
 #include "server/client/schemas/subjects.h"
+#include "server/metadata/state/protections.h"
 #include "wire/codec/json_members.h"
 
 namespace muir::server::console {
@@ -47,13 +49,19 @@ constexpr ApiRoute kSchemaRoutes[] = {
     {"DELETE", "schemas/*", delete_schema},
 };
 
+bool is_about_topic_of_tenant(const ApiCall& call) {
+  if (owner_prefix_of(call.name).empty()) return false;
+  auto broker = BrokerClient::connect_to_any(call.settings.bootstrap_servers, call.dialer);
+  return broker && TenantClient(std::move(*broker)).describe_existing(call.name.substr(0, call.name.find('_')));
+}
+
 }  // namespace
 
 std::span<const ApiRoute> schema_routes() { return kSchemaRoutes; }
 
 std::shared_ptr<SchemaRegistry> registry_of(const ApiCall& call) {
-  return call.settings.registry ? call.settings.registry
-                                : std::make_shared<SchemaRegistry>(call.settings.bootstrap_servers, call.dialer);
+  if (call.settings.registry && !is_about_topic_of_tenant(call)) return call.settings.registry;
+  return std::make_shared<SchemaRegistry>(call.settings.bootstrap_servers, call.dialer);
 }
 
 }  // namespace muir::server::console

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "server/broker/registry/loaded_registry.h"
 #include "server/broker/registry/registries.h"
 #include "server/broker/services/broker_services.h"
 #include "server/config/keys/schema_keys.h"
@@ -20,12 +21,13 @@ namespace {
 // name.
 class AuthorizedCall {
  public:
-  AuthorizedCall(RequestContext& ctx, const RegistryCall& wanted) : ctx_(ctx), wanted_(wanted), image_(ctx.image()) {}
+  // `tenant` owns the registry, and is null for the operator's.
+  AuthorizedCall(RequestContext& ctx, const Tenant* tenant, const RegistryCall& wanted)
+      : ctx_(ctx), tenant_(tenant), wanted_(wanted), image_(ctx.image()) {}
 
   // A remote authorizer is asked about the subjects that a run has met, and then the call runs again.
   Task<RegistryDecision> decide(const RegistryView& view) {
-    const Tenant* const tenant = ctx_.session().tenant;
-    RegistryCaller caller{.cluster_id = tenant != nullptr ? tenant->cluster_id() : ctx_.services().cluster_id,
+    RegistryCaller caller{.cluster_id = tenant_ != nullptr ? tenant_->cluster_id() : ctx_.services().cluster_id,
                           .is_on_shard = true};
     caller.may = [this](SubjectAccess access, const std::string& subject) { return may(access, subject); };
     RegistryDecision decision;
@@ -43,7 +45,7 @@ class AuthorizedCall {
   }
 
   std::string stored(std::string_view topic) const {
-    return (ctx_.session().tenant == nullptr ? std::string() : ctx_.session().tenant->prefix()) + std::string(topic);
+    return (tenant_ == nullptr ? "" : tenant_->prefix()) + std::string(topic);
   }
 
  private:
@@ -64,11 +66,17 @@ class AuthorizedCall {
   }
 
   RequestContext& ctx_;
+  const Tenant* const tenant_;
   const RegistryCall& wanted_;
   const MetadataImage& image_;
   const CpuAccountPtr payer_{CpuAccount::current()};
   std::set<std::pair<auth::Operation, std::string>> requested_, missing_;
 };
+
+std::shared_ptr<const Tenant> tenant_read_by_operator(RequestContext& ctx, const RegistryCall& wanted) {
+  if (ctx.session().tenant != nullptr || wanted.method != "GET") return nullptr;
+  return tenant_of_topic(ctx.services(), wanted.prefix);
+}
 
 }  // namespace
 
@@ -77,7 +85,8 @@ Task<RegistryReply> serve_registry_call(RequestContext& ctx, const RegistryCall&
   if (ctx.session().tenant != nullptr && !ctx.session().tenant->is_active())
     co_return RegistryError{RegistryCode::denied, std::string(kTenantSuspended)}.reply();
   Registries& registries = *ctx.services().get<BrokerServices>().registries;
-  AuthorizedCall authorized(ctx, wanted);
+  const auto named = tenant_read_by_operator(ctx, wanted);
+  AuthorizedCall authorized(ctx, named ? named.get() : ctx.session().tenant, wanted);
   const std::string topic = authorized.stored(kSchemasTopic);
   RegistryReading reading;
   RegistryDecision decision;
@@ -117,8 +126,11 @@ Task<LinkReply> serve_carried_registry_call(RequestContext& ctx, LinkCall carrie
   if (carried.verb != kRegistryVerb)
     co_return co_await ctx.services().get<BrokerServices>().registries->serve_forwarded(carried);
   if (!has_schema_registry(ctx.services().config)) co_return LinkError{"The broker has no schema registry.", true};
-  const auto wanted = from_link_json<RegistryCall>(carried.body);
+  auto wanted = from_link_json<RegistryCall>(carried.body);
   if (!wanted) co_return wanted.error();
+  // The operator names a subject after the stored topic, and the tenant without its prefix.
+  if (wanted->path.size() > 1 && wanted->path[1].starts_with(wanted->prefix) && tenant_read_by_operator(ctx, *wanted))
+    wanted->path[1].erase(0, wanted->prefix.size());
   const RegistryReply reply = co_await serve_registry_call(ctx, *wanted);
   co_return to_link_json(reply);
 }

@@ -124,7 +124,7 @@ ClientResult<> RecordInput::encode(const std::string& topic, bool is_key, wire::
   if (schema.empty() || !bytes) return {};
   const std::string part = is_key ? "key" : "value", subject = topic + '-' + part;
   if (!encoders_.contains(subject)) {
-    auto opened = RecordEncoder::open(*options_.registry, schema, subject);
+    auto opened = RecordEncoder::open(*options_.registry, schema, topic, part);
     if (!opened) return reject_line(opened.error().message);
     encoders_.emplace(subject, std::move(*opened));
   }

@@ -7,6 +7,7 @@
 
 #include "server/client/schemas/internal_records.h"
 #include "server/client/schemas/schema_registry.h"
+#include "server/metadata/state/protections.h"
 #include "server/schemas/json_output.h"
 #include "server/schemas/logical_values.h"
 #include "server/schemas/schema_id.h"
@@ -53,7 +54,7 @@ DecodedField internal_field(std::string_view topic, wire::MessageType part, std:
 
 RecordDecoder::RecordDecoder(std::string_view topic, std::shared_ptr<SchemaRegistry> registry, Choice of_key,
                              Choice of_value)
-    : registry_(std::move(registry)), of_key_(of_key), of_value_(of_value) {
+    : prefix_(owner_prefix_of(topic)), registry_(std::move(registry)), of_key_(of_key), of_value_(of_value) {
   namespace names = internal_records;
   if (topic == names::kOffsets || topic == names::kTransactions || topic == names::kShareState ||
       topic == names::kRemoteLog)
@@ -92,7 +93,7 @@ DecodedField RecordDecoder::by_registry(const wire::RecordView& record, bool is_
   // Most numbers of 64 bits begin with byte 0 too.  Such bytes have a schema only if they fit it exactly.
   const bool may_be_number = (is_key ? record.key : record.value)->size() == 8 && framed->payload.size() < 8;
   DecodedField decoded{.schema_id = framed->id_text()};
-  const auto schema = registry_->find(decoded.schema_id, is_key, may_be_number);
+  const auto schema = registry_->find(decoded.schema_id, prefix_, is_key, may_be_number);
   if (schema.error().code == wire::ErrorCode::UNSUPPORTED_VERSION ||
       (may_be_number && !(schema && (*schema)->check(framed->payload))))
     return {};

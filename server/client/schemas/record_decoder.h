@@ -39,6 +39,7 @@ class RecordDecoder {
   DecodedField by_registry(const wire::RecordView& record, bool is_key) const;
 
   std::string internal_topic_;  // Empty for other topics.
+  std::string prefix_;          // The part of the name that may be the prefix of a tenant.
   std::shared_ptr<SchemaRegistry> registry_;
   Choice of_key_, of_value_;
 };

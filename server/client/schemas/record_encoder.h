@@ -7,9 +7,9 @@ namespace muir::server {
 // Turns JSON into keys or values as Confluent's serializers write them.
 class RecordEncoder {
  public:
-  // `schema` is an id, a subject, or "latest" for `own_subject`.  A subject stands for its latest version.  Blocks.
+  // `schema` is an id, a subject, or "latest" for TOPIC-PART.  A subject stands for its latest version.  Blocks.
   static operations::OperationResult<RecordEncoder> open(SchemaRegistry& registry, const std::string& schema,
-                                                         const std::string& own_subject);
+                                                         std::string_view topic, std::string_view part);
 
   // `message` names a Protobuf message; empty: the first.
   ClientResult<std::string> encode(std::string_view json, std::string_view message = {}) const;

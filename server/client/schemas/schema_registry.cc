@@ -15,8 +15,8 @@ namespace {
 // Downloads one schema and its references from one URL, within one timeout.
 class SchemaDownload {
  public:
-  explicit SchemaDownload(const RegistryClient& client)
-      : client_(client), deadline_(std::chrono::steady_clock::now() + client.timeout()) {}
+  SchemaDownload(const RegistryClient& client, const std::string& prefix)
+      : client_(client), prefix_(prefix), deadline_(std::chrono::steady_clock::now() + client.timeout()) {}
 
   SchemaRegistry::Found run(const std::string& id) {
     const bool is_guid = id.find('-') != std::string::npos;
@@ -32,7 +32,8 @@ class SchemaDownload {
  private:
   static constexpr std::size_t kBytesMax = 2 * kSchemaBytesMax;
 
-  ClientResult<boost::json::value> get(const RegistryCall& wanted) {
+  ClientResult<boost::json::value> get(RegistryCall wanted) {
+    wanted.prefix = prefix_;
     const auto response = client_.send(wanted, deadline_, kBytesMax);
     // One large schema must not stop the requests for the others.
     if (!response && response.error().kind == HttpCallError::Kind::too_large)
@@ -76,6 +77,7 @@ class SchemaDownload {
   }
 
   const RegistryClient& client_;
+  const std::string& prefix_;
   const std::chrono::steady_clock::time_point deadline_;
   std::set<std::pair<std::vector<std::string>, std::string>> paths_;
   std::vector<SchemaText> texts_;
@@ -95,12 +97,14 @@ SchemaRegistry::SchemaRegistry(std::string bootstrap_servers, const Dialer& dial
           std::move(bootstrap_servers), dialer, operations::ClusterConnection::Settings{std::chrono::seconds{15}})),
       clients_{RegistryClient(*cluster_)} {}
 
-SchemaRegistry::Found SchemaRegistry::find(const std::string& id, bool is_key, bool may_be_number) {
+SchemaRegistry::Found SchemaRegistry::find(const std::string& id, const std::string& prefix, bool is_key,
+                                           bool may_be_number) {
+  const std::string key = cluster_ ? prefix + id : id;
   int& failures = failures_[(is_key ? 1 : 0) + (may_be_number ? 2 : 0)];
   std::unique_lock lock(mutex_);
   const auto now = Time::now();
   std::optional<Entry> expired;
-  if (const auto cached = cache_.find(id); cached != cache_.end()) {
+  if (const auto cached = cache_.find(key); cached != cache_.end()) {
     if (now < cached->second.expiry) return cached->second.found;
     if (cached->second.found) expired = cached->second;
   }
@@ -111,24 +115,24 @@ SchemaRegistry::Found SchemaRegistry::find(const std::string& id, bool is_key, b
   if (failures >= kFailuresInPauseMax && !expired)
     return client_error("it was not requested, because the requests for many other ids have just failed");
   lock.unlock();
-  Entry entry = load(id);
+  Entry entry = load(id, prefix);
   lock.lock();
   if (!entry.found) {
     if (entry.found.error().code != wire::ErrorCode::UNSUPPORTED_VERSION) ++failures;
     if (expired) entry = {expired->found, Time::now() + kLifetime, expired->text_bytes};
   }
-  remember(id, entry);
+  remember(key, entry);
   return entry.found;
 }
 
-SchemaRegistry::Entry SchemaRegistry::load(const std::string& id) {
+SchemaRegistry::Entry SchemaRegistry::load(const std::string& id, const std::string& prefix) {
   Entry entry;
   for (const RegistryClient& client : clients_) {
     std::unique_lock lock(mutex_);
     entry = outages_[&client];
     lock.unlock();
     if (Time::now() < entry.expiry) continue;
-    SchemaDownload download(client);
+    SchemaDownload download(client, prefix);
     const Found found = download.run(id);
     if (found) return {found, Time::now() + kLifetime, download.bytes()};
     entry = {found, Time::now() + kPause};

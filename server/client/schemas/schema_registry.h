@@ -35,7 +35,8 @@ class SchemaRegistry {
   // Returns the schema with this number or GUID.  Blocks for at most the timeout at each URL.  A URL that has not
   // responded gets no request during kPause.
   // Keys, values, and those of each that may be numbers have their own kFailuresInPauseMax.
-  Found find(const std::string& id, bool is_key = false, bool may_be_number = false);
+  // The cluster's registry uses that of the tenant whose stored names begin with `prefix`, if there is one.
+  Found find(const std::string& id, const std::string& prefix, bool is_key = false, bool may_be_number = false);
 
  private:
   using Time = std::chrono::steady_clock;
@@ -46,13 +47,13 @@ class SchemaRegistry {
     std::size_t text_bytes = 0;
   };
 
-  Entry load(const std::string& id);
+  Entry load(const std::string& id, const std::string& prefix);
   void remember(const std::string& id, const Entry& entry);
 
   std::unique_ptr<operations::ClusterConnection> cluster_;
   std::vector<RegistryClient> clients_;
-  std::mutex mutex_;  // Not held during a request.
-  std::map<std::string, Entry> cache_;
+  std::mutex mutex_;                    // Not held during a request.
+  std::map<std::string, Entry> cache_;  // By prefix and id.
   std::size_t cached_bytes_ = 0;
   std::map<const RegistryClient*, Entry> outages_;
   std::array<int, 4> failures_{};
