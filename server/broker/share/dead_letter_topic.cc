@@ -41,7 +41,7 @@ DeadLetterResult<> admit(NewTopic& topic, const Tenant& tenant, const MetadataIm
   }
   if (settings.topic_policy && settings.topic_policy->has_rule_for(kTimestampTypeKey))
     std::erase_if(topic.configs, [](const auto& own) { return own.name == kTimestampTypeKey; });
-  auto refusal = apply_topic_rules(settings, inherited, topic);
+  auto refusal = TopicAdmission{settings, inherited}.admit(topic);
   if (!refusal) refusal = allowance.take(topic, config.num_partitions);
   // The topic that another partition of the group is creating can be this one.
   if (refusal) return DeadLetterFailure{std::move(refusal->message), tenant.usage()->pending_topics > 0};

@@ -12,7 +12,6 @@
 #include "server/request/serve.h"
 #include "server/tenancy/tenant/broker_keys.h"
 #include "server/tenancy/tenant/tenant.h"
-#include "server/tenancy/tenant/topic_rules.h"
 #include "wire/schema/describe_configs_request.h"
 #include "wire/schema/describe_configs_response.h"
 
@@ -62,104 +61,79 @@ ApiErrorView refuse_broker(RequestContext& ctx, const Resource& resource) {
   return {ErrorCode::INVALID_REQUEST, ctx.keep(fmt::format("Cannot update these configs dynamically: [{}]", list))};
 }
 
-// Applies the tenant's rules and limits to the topics and groups of one request.  Owner: that request.
-class SettingsAdmission {
- public:
-  explicit SettingsAdmission(RequestContext& ctx)
-      : ctx_(ctx), inherited_(inherited_by_tenant(ctx)), allowance_(allowance_of_tenant(ctx)) {}
-
-  template <class Resource>
-  std::optional<ApiErrorView> admit(Resource& resource, bool replaces_all) {
-    const ConfigResourceType type = config_resource_type_of(resource.resource_type);
-    if (type != ConfigResourceType::TOPIC && type != ConfigResourceType::GROUP) return std::nullopt;
-    const ConfigResource stored{type, std::string(resource.resource_name)};
-    const TenantSettings& settings = ctx_.session().tenant->settings();
-    auto refusal = type == ConfigResourceType::TOPIC
-                       ? apply_setting_rules(settings, inherited_, &image_->configs.of(stored), resource.configs)
-                       : check_sizes(setting_changes(resource.configs));
-    if (!refusal) refusal = take(stored, setting_changes(resource.configs), replaces_all);
-    return kept_refusal(ctx_, std::move(refusal));
-  }
-
-  // Waits until other requests count the settings that the controller has added.
-  template <class Response>
-  Task<void> until_counted(const Response& response) {
-    for (const auto& result : response.responses) {
-      if (result.error_code != ErrorCode::NONE) continue;
-      const auto grown =
-          bytes_before_.find({config_resource_type_of(result.resource_type), std::string(result.resource_name)});
-      if (grown == bytes_before_.end()) continue;
-      allowance_.expect([grown](const MetadataImage& image) {
-        return bytes_of_settings(grown->first.name, image.configs.of(grown->first)) != grown->second;
-      });
-      break;
-    }
-    return allowance_.until_counted(ctx_.services().shards);
-  }
-
- private:
-  MaybeTopicRefusal take(const ConfigResource& resource, std::span<const SettingChange> changes, bool replaces_all) {
-    const DynamicConfigs none;
-    const DynamicConfigs& existing = ctx_.services().metadata.image()->configs.of(resource);
-    const std::int64_t before = bytes_of_settings(resource.name, existing);
-    const std::int64_t more = bytes_after(resource.name, replaces_all ? none : existing, changes) - before;
-    if (more <= 0) return std::nullopt;
-    auto refusal = allowance_.take(TopicCounts{}, more);
-    if (!refusal) bytes_before_.emplace(resource, before);
-    return refusal;
-  }
-
-  RequestContext& ctx_;
-  const MetadataImagePtr image_ = ctx_.services().metadata.image();  // Admitted resources refer to these two.
-  const InheritedValues inherited_;
-  MetadataAllowance allowance_;
-  std::map<ConfigResource, std::int64_t> bytes_before_;  // Of the resources that grow.
-};
-
-// Returns nothing for the resources that the ordinary handler may get: those that the client may alter, and those
+// Returns no error for the resources that the ordinary handler may get: those that the client may alter, and those
 // whose type it refuses itself.
 template <class Request, class Resource>
-std::optional<ApiErrorView> refusal_for(RequestContext& ctx, const Resource& resource) {
+ApiErrorView refusal_for(RequestContext& ctx, const Resource& resource) {
   const ApiErrorView of_operator{ErrorCode::CLUSTER_AUTHORIZATION_FAILED,
                                  "Only the operator of this cluster can alter this resource."};
   switch (config_resource_type_of(resource.resource_type)) {
     case ConfigResourceType::TOPIC:
-      if (ctx.may_topic(auth::Operation::ALTER_CONFIGS, StoredTopicView(resource.resource_name))) return std::nullopt;
+      if (ctx.may_topic(auth::Operation::ALTER_CONFIGS, StoredTopicView(resource.resource_name))) return {};
       return not_authorized(ctx, ErrorCode::TOPIC_AUTHORIZATION_FAILED, "Topic authorization failed.");
     case ConfigResourceType::GROUP:
-      if (ctx.may_group(auth::Operation::ALTER_CONFIGS, StoredGroupView(resource.resource_name))) return std::nullopt;
+      if (ctx.may_group(auth::Operation::ALTER_CONFIGS, StoredGroupView(resource.resource_name))) return {};
       return not_authorized(ctx, ErrorCode::GROUP_AUTHORIZATION_FAILED, "Group authorization failed.");
     case ConfigResourceType::BROKER:
       return refuse_broker(ctx, resource);
     case ConfigResourceType::BROKER_LOGGER:
-      return std::is_same_v<Request, wire::AlterConfigsRequest> ? std::nullopt : std::optional(of_operator);
+      return std::is_same_v<Request, wire::AlterConfigsRequest> ? ApiErrorView{} : of_operator;
     case ConfigResourceType::UNKNOWN:
-      return std::nullopt;
+      return {};
     default:
       return of_operator;
   }
+}
+
+using GrownResources =
+    std::map<ConfigResource, std::int64_t>;  // Each has the bytes of its settings before the request.
+
+// Applies the tenant's rules and limits to a topic or group.
+template <class Resource>
+ApiErrorView admit(RequestContext& ctx, BrokerAdmission& admission, Resource& resource, bool replaces_all,
+                   GrownResources& grown) {
+  const ConfigResource stored{config_resource_type_of(resource.resource_type), std::string(resource.resource_name)};
+  if (stored.type != ConfigResourceType::TOPIC && stored.type != ConfigResourceType::GROUP) return {};
+  if (auto refusal = admission.rules.admit_settings(resource, ctx.image().configs.of(stored)))
+    return kept_refusal(ctx, std::move(refusal));
+  const DynamicConfigs none, &existing = ctx.services().metadata.image()->configs.of(stored);
+  const std::int64_t before = bytes_of_settings(stored.name, existing);
+  const std::int64_t more =
+      bytes_after(stored.name, replaces_all ? none : existing, setting_changes(resource.configs)) - before;
+  if (more <= 0) return {};
+  auto refusal = admission.allowance.take(TopicCounts{}, more);
+  if (!refusal) grown.emplace(stored, before);
+  return kept_refusal(ctx, std::move(refusal));
 }
 
 template <class Request>
 Task<ControllerResponse<Request>> alter_configs(RequestContext& ctx, const Request& request) {
   Request allowed{.validate_only = request.validate_only};
   ControllerResponse<Request> refused;
-  SettingsAdmission admission(ctx);
+  BrokerAdmission admission(ctx);
+  GrownResources grown;
   for (auto resource : request.resources) {
     if (ctx.budget.is_spent(1 + resource.configs.size())) co_await ctx.budget.next();
-    auto refusal = refusal_for<Request>(ctx, resource);
-    if (!refusal) refusal = admission.admit(resource, std::is_same_v<Request, wire::AlterConfigsRequest>);
-    if (!refusal) {
+    ApiErrorView refusal = refusal_for<Request>(ctx, resource);
+    if (!refusal) refusal = admit(ctx, admission, resource, std::is_same_v<Request, wire::AlterConfigsRequest>, grown);
+    if (refusal)
+      refused.responses.push_back({.error_code = refusal.code,
+                                   .error_message = refusal.message,
+                                   .resource_type = resource.resource_type,
+                                   .resource_name = resource.resource_name});
+    else
       allowed.resources.push_back(std::move(resource));
-      continue;
-    }
-    auto& result = refused.responses.emplace_back();
-    result.resource_type = resource.resource_type;
-    result.resource_name = resource.resource_name;
-    refusal->set_in(result);
   }
   auto response = co_await handle(ctx, allowed);
-  if (!request.validate_only) co_await admission.until_counted(response);
+  for (const auto& result : response.responses) {
+    const auto found = grown.find({config_resource_type_of(result.resource_type), std::string(result.resource_name)});
+    if (request.validate_only || result.error_code != ErrorCode::NONE || found == grown.end()) continue;
+    admission.allowance.expect([found](const MetadataImage& image) {
+      return bytes_of_settings(found->first.name, image.configs.of(found->first)) != found->second;
+    });
+    break;
+  }
+  co_await admission.allowance.until_counted(ctx.services().shards);
   response.responses.insert(response.responses.end(), refused.responses.begin(), refused.responses.end());
   co_return response;
 }

@@ -6,7 +6,6 @@
 #include "server/metadata/publishing/metadata_cache.h"
 #include "server/request/services.h"
 #include "server/tenancy/tenant/tenant.h"
-#include "server/tenancy/tenant/topic_rules.h"
 
 namespace muir::server {
 
@@ -14,15 +13,13 @@ ApiErrorView not_authorized(RequestContext& ctx, wire::ErrorCode error, std::opt
   return {error, ctx.session().tenant->is_active() ? message : kTenantSuspended};
 }
 
-std::optional<ApiErrorView> kept_refusal(RequestContext& ctx, MaybeTopicRefusal refusal) {
-  if (!refusal) return std::nullopt;
-  return ApiErrorView{refusal->code, ctx.keep(std::move(refusal->message))};
-}
+BrokerAdmission::BrokerAdmission(RequestContext& ctx)
+    : inherited(inherited_values(effective_config(ctx))),
+      rules{ctx.session().tenant->settings(), inherited},
+      allowance(*ctx.session().tenant, [&metadata = ctx.services().metadata] { return metadata.image(); }) {}
 
-InheritedValues inherited_by_tenant(RequestContext& ctx) { return inherited_values(effective_config(ctx)); }
-
-MetadataAllowance allowance_of_tenant(RequestContext& ctx) {
-  return {*ctx.session().tenant, [&metadata = ctx.services().metadata] { return metadata.image(); }};
+ApiErrorView kept_refusal(RequestContext& ctx, MaybeTopicRefusal refusal) {
+  return refusal ? ApiErrorView{refusal->code, ctx.keep(std::move(refusal->message))} : ApiErrorView{};
 }
 
 }  // namespace muir::server

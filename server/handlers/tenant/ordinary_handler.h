@@ -6,6 +6,7 @@
 #include "server/errors/api_error.h"
 #include "server/request/request_context.h"
 #include "server/tenancy/tenant/metadata_allowance.h"
+#include "server/tenancy/tenant/topic_rules.h"
 #include "wire/base/task.h"
 #include "wire/codec/error_code.h"
 
@@ -14,7 +15,6 @@ struct AlterConfigsRequest;
 struct AlterConfigsResponse;
 struct CreatePartitionsRequest;
 struct CreatePartitionsResponse;
-struct CreateTopicsRequest;
 struct CreateTopicsResponse;
 struct DeleteTopicsRequest;
 struct DeleteTopicsResponse;
@@ -75,12 +75,16 @@ using metadata_handler::handle;
 // Returns the refusal for an element that the client is not authorized for.  It says so if the tenant is suspended.
 ApiErrorView not_authorized(RequestContext& ctx, wire::ErrorCode error, std::optional<std::string_view> message);
 
+// The admission of one request of a tenant, with the facts and the limits of this broker.  Owner: that request.
+struct BrokerAdmission {
+  explicit BrokerAdmission(RequestContext& ctx);
+
+  const InheritedValues inherited;
+  const TopicAdmission rules;
+  MetadataAllowance allowance;
+};
+
 // The context keeps the message.
-std::optional<ApiErrorView> kept_refusal(RequestContext& ctx, MaybeTopicRefusal refusal);
-
-// Returns what the topics of this broker inherit, as far as the rules of the client's tenant need it.
-InheritedValues inherited_by_tenant(RequestContext& ctx);
-
-MetadataAllowance allowance_of_tenant(RequestContext& ctx);
+ApiErrorView kept_refusal(RequestContext& ctx, MaybeTopicRefusal refusal);
 
 }  // namespace muir::server

@@ -12,7 +12,6 @@
 #include "server/request/tenant_capacity.h"
 #include "server/runtime/log.h"
 #include "server/tenancy/tenant/encryption_check.h"
-#include "server/tenancy/tenant/topic_rules.h"
 #include "wire/schema/metadata_request.h"
 #include "wire/schema/metadata_response.h"
 
@@ -20,72 +19,89 @@ namespace muir::server {
 namespace {
 
 using wire::ErrorCode;
-using NewTopic = wire::CreateTopicsRequest::CreatableTopic;
+using NewTopic = TopicAdmission::NewTopic;
 
 // Returns the refusal of all new partitions while a broker cannot encrypt them.  Only the log names that broker.
-std::optional<ApiErrorView> refusal_to_store(RequestContext& ctx) {
+MaybeTopicRefusal refusal_to_store(RequestContext& ctx) {
   const Tenant& tenant = *ctx.session().tenant;
   if (!tenant.settings().is_encrypted) return std::nullopt;
   const auto checked = check_can_encrypt(ctx.image(), ctx.services().config, tenant.name());
   if (checked) return std::nullopt;
   log_warn("Refused topics of a tenant", field("tenant", tenant.name()), field("why", checked.error().message));
-  return ApiErrorView{ErrorCode::POLICY_VIOLATION, "Records cannot be encrypted at the moment."};
+  return TopicRefusal{"Records cannot be encrypted at the moment."};
 }
 
-std::optional<ApiErrorView> admit(RequestContext& ctx, const InheritedValues& inherited, MetadataAllowance& allowance,
-                                  NewTopic& topic) {
-  if (!RequestPermissions(ctx).may_create_topic(topic.name))
-    return not_authorized(ctx, ErrorCode::TOPIC_AUTHORIZATION_FAILED, "Authorization failed.");
-  if (ctx.image().topics.find(StoredTopicView(topic.name)) != nullptr)
-    return kept_refusal(
-        ctx, TopicRefusal{fmt::format("Topic '{}' already exists.", topic.name), ErrorCode::TOPIC_ALREADY_EXISTS});
-  auto refusal = apply_topic_rules(ctx.session().tenant->settings(), inherited, topic);
-  if (!refusal) refusal = allowance.take(topic, ctx.services().config.num_partitions);
-  return kept_refusal(ctx, std::move(refusal));
-}
-
-Task<wire::CreateTopicsResponse> create_admitted(RequestContext& ctx, const wire::CreateTopicsRequest& request,
-                                                 bool is_automatic) {
-  MetadataAllowance allowance = allowance_of_tenant(ctx);
-  const InheritedValues inherited = inherited_by_tenant(ctx);
-  wire::CreateTopicsRequest allowed{.timeout_ms = request.timeout_ms, .validate_only = request.validate_only};
-  std::map<std::string_view, ApiErrorView> refused;
-  const auto unstorable = refusal_to_store(ctx);
-  for (NewTopic topic : request.topics) {
-    if (ctx.budget.is_spent(2 + topic.configs.size())) co_await ctx.budget.next();
-    auto refusal = admit(ctx, inherited, allowance, topic);
+// The topics or partitions that one request adds.  Owner: that request.
+struct Growth {
+  ApiErrorView admit(NewTopic& topic) {
+    if (!RequestPermissions(ctx).may_create_topic(topic.name))
+      return not_authorized(ctx, ErrorCode::TOPIC_AUTHORIZATION_FAILED, "Authorization failed.");
+    if (ctx.image().topics.find(StoredTopicView(topic.name)) != nullptr)
+      return {ErrorCode::TOPIC_ALREADY_EXISTS, ctx.keep(fmt::format("Topic '{}' already exists.", topic.name))};
+    auto refusal = admission.rules.admit(topic);
+    if (!refusal) refusal = admission.allowance.take(topic, ctx.services().config.num_partitions);
     if (!refusal) refusal = unstorable;
     if (!refusal && is_automatic && !admit_automatic_topic(ctx))
-      refusal = {ErrorCode::THROTTLING_QUOTA_EXCEEDED,
-                 "This cluster is above its limit max.topic.mutations.per.second."};
-    if (refusal) refused.emplace(topic.name, *refusal);
-    if (!refusal) allowed.topics.push_back(std::move(topic));
+      return {ErrorCode::THROTTLING_QUOTA_EXCEEDED, "This cluster is above its limit max.topic.mutations.per.second."};
+    return kept_refusal(ctx, std::move(refusal));
   }
-  std::erase_if(allowed.topics, [&refused](const NewTopic& topic) { return refused.contains(topic.name); });
-  wire::CreateTopicsResponse response;
+
+  ApiErrorView admit(const wire::CreatePartitionsRequest::CreatePartitionsTopic& topic) {
+    if (!RequestPermissions(ctx).may_alter_topic(topic.name))
+      return not_authorized(ctx, ErrorCode::TOPIC_AUTHORIZATION_FAILED, std::nullopt);
+    const TopicImage* const found = ctx.image().topics.find(StoredTopicView(topic.name));
+    if (found == nullptr) return {ErrorCode::UNKNOWN_TOPIC_OR_PARTITION};
+    const std::int64_t more = topic.count - std::ssize(found->partitions);
+    if (more <= 0) return {};
+    auto refusal = unstorable ? unstorable : admission.rules.admit_growth(topic.count, topic.assignments.has_value());
+    if (!refusal) refusal = admission.allowance.take({0, more}, 0);
+    counts[topic.name] = static_cast<std::size_t>(topic.count);
+    return kept_refusal(ctx, std::move(refusal));
+  }
+
+  RequestContext& ctx;
+  const bool is_automatic;
+  BrokerAdmission admission{ctx};
+  const MaybeTopicRefusal unstorable = refusal_to_store(ctx);
+  std::map<std::string_view, std::size_t> counts{};  // The new numbers of partitions of existing topics.
+};
+
+// Serves CreateTopics or CreatePartitions.  `kResults` is the list of the response.
+template <class Request, auto kResults, bool kIsAutomatic = false>
+Task<ControllerResponse<Request>> grow(RequestContext& ctx, const Request& request) {
+  Growth growth{ctx, kIsAutomatic};
+  Request allowed{.timeout_ms = request.timeout_ms, .validate_only = request.validate_only};
+  std::map<std::string_view, ApiErrorView> refused;
+  for (const auto& topic : request.topics) {
+    std::size_t work = 2;
+    if constexpr (requires { topic.configs; }) work += topic.configs.size();
+    if (ctx.budget.is_spent(work)) co_await ctx.budget.next();
+    if (const ApiErrorView refusal = growth.admit(allowed.topics.emplace_back(topic)))
+      refused.emplace(topic.name, refusal);
+  }
+  std::erase_if(allowed.topics, [&refused](const auto& topic) { return refused.contains(topic.name); });
+  ControllerResponse<Request> response;
   if (!allowed.topics.empty()) response = co_await handle(ctx, allowed);
-  for (auto& topic : response.topics) {
-    if (topic.error_code != ErrorCode::NONE) continue;
-    if (!request.validate_only) allowance.expect_partitions(topic.name, 1);
-    if (RequestPermissions(ctx).may_describe_topic_configs(topic.name)) continue;
-    topic = {.name = topic.name, .topic_id = topic.topic_id, .error_message = topic.error_message};
-    if (ctx.api_version >= 5) topic.topic_config_error_code = ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+  for (auto& result : response.*kResults) {
+    if (result.error_code != ErrorCode::NONE) continue;
+    if (!request.validate_only) growth.admission.allowance.expect_partitions(result.name, growth.counts[result.name]);
+    if constexpr (requires { result.configs; }) {
+      if (RequestPermissions(ctx).may_describe_topic_configs(result.name)) continue;
+      result = {.name = result.name, .topic_id = result.topic_id, .error_message = result.error_message};
+      if (ctx.api_version >= 5) result.topic_config_error_code = ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+    }
   }
-  co_await allowance.until_counted(ctx.services().shards);
+  co_await growth.admission.allowance.until_counted(ctx.services().shards);
   for (const auto& [name, refusal] : refused) {
-    response.topics.emplace_back().name = name;
-    refusal.set_in(response.topics.back());
+    (response.*kResults).push_back({.name = name});
+    refusal.set_in((response.*kResults).back());
   }
   co_return response;
 }
 
-Task<wire::CreateTopicsResponse> create_topics(RequestContext& ctx, const wire::CreateTopicsRequest& request) {
-  return create_admitted(ctx, request, false);
-}
-
-Task<wire::CreateTopicsResponse> create_on_demand(RequestContext& ctx, const wire::CreateTopicsRequest& request) {
-  return create_admitted(ctx, request, true);
-}
+constexpr auto kCreateTopics = grow<wire::CreateTopicsRequest, &wire::CreateTopicsResponse::topics>;
+constexpr auto kCreateOnDemand = grow<wire::CreateTopicsRequest, &wire::CreateTopicsResponse::topics, true>;
+constexpr auto kCreatePartitions = grow<wire::CreatePartitionsRequest, &wire::CreatePartitionsResponse::results>;
 
 // Topics are created on demand in the same way as by CreateTopics, so that the same limits apply.
 Task<wire::MetadataResponse> metadata(RequestContext& ctx, const wire::MetadataRequest& request) {
@@ -101,7 +117,7 @@ Task<wire::MetadataResponse> metadata(RequestContext& ctx, const wire::MetadataR
           {.name = *topic.name, .num_partitions = kUseDefault, .replication_factor = kUseDefault});
   }
   if (creation.topics.empty()) co_return response;
-  const wire::CreateTopicsResponse created = co_await create_on_demand(ctx, creation);
+  const wire::CreateTopicsResponse created = co_await kCreateOnDemand(ctx, creation);
   std::map<std::string_view, ErrorCode> refused;
   for (const auto& topic : created.topics) {
     if (topic.error_code == ErrorCode::NONE) audit_topic_on_demand(ctx, topic.name, true);
@@ -116,53 +132,7 @@ Task<wire::MetadataResponse> metadata(RequestContext& ctx, const wire::MetadataR
 // The same holds for the internal topics of a streams group.
 Task<wire::StreamsGroupHeartbeatResponse> streams_heartbeat(RequestContext& ctx,
                                                             const wire::StreamsGroupHeartbeatRequest& request) {
-  return streams_group_heartbeat_handler::serve_streams_heartbeat(ctx, request, create_on_demand);
-}
-
-std::optional<ApiErrorView> admit_growth(RequestContext& ctx, MetadataAllowance& allowance,
-                                         const wire::CreatePartitionsRequest::CreatePartitionsTopic& topic,
-                                         std::int64_t more) {
-  const auto& policy = ctx.session().tenant->settings().topic_policy;
-  MaybeTopicRefusal refusal;
-  if (policy) refusal = policy->check_growth(topic.count, topic.assignments.has_value());
-  if (!refusal) refusal = allowance.take({0, more}, 0);
-  return kept_refusal(ctx, std::move(refusal));
-}
-
-Task<wire::CreatePartitionsResponse> create_partitions(RequestContext& ctx,
-                                                       const wire::CreatePartitionsRequest& request) {
-  MetadataAllowance allowance = allowance_of_tenant(ctx);
-  wire::CreatePartitionsRequest allowed{.timeout_ms = request.timeout_ms, .validate_only = request.validate_only};
-  std::map<std::string_view, ApiErrorView> refused;
-  std::map<std::string_view, std::size_t> counts;
-  const auto unstorable = refusal_to_store(ctx);
-  for (const auto& topic : request.topics) {
-    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
-    const TopicImage* const found = ctx.image().topics.find(StoredTopicView(topic.name));
-    std::optional<ApiErrorView> refusal;
-    if (!RequestPermissions(ctx).may_alter_topic(topic.name)) {
-      refusal = not_authorized(ctx, ErrorCode::TOPIC_AUTHORIZATION_FAILED, std::nullopt);
-    } else if (found == nullptr) {
-      refusal = {ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, std::nullopt};
-    } else if (const std::int64_t more = topic.count - std::ssize(found->partitions); more > 0) {
-      refusal = unstorable ? unstorable : admit_growth(ctx, allowance, topic, more);
-    }
-    if (refusal) refused.emplace(topic.name, *refusal);
-    if (!refusal) allowed.topics.push_back(topic);
-    counts[topic.name] = static_cast<std::size_t>(std::max(topic.count, 0));
-  }
-  std::erase_if(allowed.topics, [&refused](const auto& topic) { return refused.contains(topic.name); });
-  wire::CreatePartitionsResponse response;
-  if (!allowed.topics.empty()) response = co_await handle(ctx, allowed);
-  for (const auto& result : response.results)
-    if (result.error_code == ErrorCode::NONE && !request.validate_only)
-      allowance.expect_partitions(result.name, counts[result.name]);
-  co_await allowance.until_counted(ctx.services().shards);
-  for (const auto& [name, refusal] : refused) {
-    response.results.emplace_back().name = name;
-    refusal.set_in(response.results.back());
-  }
-  co_return response;
+  return streams_group_heartbeat_handler::serve_streams_heartbeat(ctx, request, kCreateOnDemand);
 }
 
 // Returns the result for a topic that the client may not delete, or nothing.  It tells what Kafka tells.
@@ -209,8 +179,8 @@ Task<wire::DeleteTopicsResponse> delete_topics(RequestContext& ctx, const wire::
 }  // namespace
 
 std::vector<Api> tenant_topic_apis() {
-  return {make_api<metadata>(Listeners::broker), make_api<create_topics>(Listeners::broker),
-          make_api<create_partitions>(Listeners::broker), make_api<delete_topics>(Listeners::broker),
+  return {make_api<metadata>(Listeners::broker), make_api<kCreateTopics>(Listeners::broker),
+          make_api<kCreatePartitions>(Listeners::broker), make_api<delete_topics>(Listeners::broker),
           make_api<streams_heartbeat>(Listeners::broker)};
 }
 

@@ -10,7 +10,6 @@
 #include "server/proxy/access/upstream_lookup.h"
 #include "server/request/large_request.h"
 #include "server/tenancy/tenant/tenant.h"
-#include "server/tenancy/tenant/topic_rules.h"
 #include "wire/schema/registry.h"
 
 namespace muir::server {
@@ -156,11 +155,6 @@ ApiErrorView ApiCheck::check(Operation operation, const auth::Resource& resource
   if (ctx_.may(operation, resource)) return {};
   const ErrorCode error = authorization_error(resource.type);
   return tenant() != nullptr && !tenant()->is_active() ? ApiErrorView{error, kTenantSuspended} : denial(error);
-}
-
-ApiErrorView ApiCheck::check_setting(std::string_view key, std::optional<std::string_view> value) {
-  auto why = tenant() == nullptr ? std::nullopt : forbidden_topic_setting(key, value);
-  return why ? ApiErrorView{ErrorCode::POLICY_VIOLATION, ctx_.keep(std::move(*why))} : ApiErrorView{};
 }
 
 ApiErrorView ApiCheck::denial(ErrorCode error) {

@@ -66,8 +66,6 @@ class ApiCheck {
   ApiErrorView check_topic(auth::Operation operation, std::string_view topic) {
     return check(operation, {auth::ResourceType::TOPIC, topic});
   }
-  // Denies a tenant the topic settings that only the operator may make.
-  ApiErrorView check_setting(std::string_view key, std::optional<std::string_view> value);
   // Returns a denial with the message that the API has for this error.
   ApiErrorView denial(wire::ErrorCode error);
   // Returns a denial with the usual message of the error.

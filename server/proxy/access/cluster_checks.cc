@@ -8,7 +8,7 @@
 #include "server/metadata/image/config_resource.h"
 #include "server/proxy/access/api_check.h"
 #include "server/proxy/access/special_checks.h"
-#include "server/proxy/access/topic_rule_check.h"
+#include "server/proxy/access/upstream_admission.h"
 #include "server/proxy/access/upstream_lookup.h"
 #include "server/request/descriptions/describe_access.h"
 #include "server/tenancy/tenant/broker_keys.h"
@@ -67,7 +67,7 @@ class ConfigsCheck final : public ApiCheck {
 
  private:
   Task<ApiErrorView> check_request() override {
-    co_await topic_rules_.apply_to_configs(request_);
+    co_await admission_.admit(request_);
     co_return co_await ApiCheck::check_request();
   }
 
@@ -76,10 +76,11 @@ class ConfigsCheck final : public ApiCheck {
     const std::string_view name = *element.text(EntityKind::config_resource_name);
     if (type == ConfigResourceType::TOPIC) {
       const ApiErrorView why = check_topic(permissions_.configs, name);
-      return why ? why : topic_rules_.denial_of(name);
+      return why ? why : admission_.denial_of(name);
     }
     if (type == ConfigResourceType::GROUP) {
-      const ApiErrorView why = check(permissions_.configs, {auth::ResourceType::GROUP, name});
+      ApiErrorView why = check(permissions_.configs, {auth::ResourceType::GROUP, name});
+      if (!why) why = admission_.denial_of(name, type);
       return why || tenant() == nullptr ? why : check_dead_letters(element);
     }
     const bool alters = rule_.api != ApiKey::DESCRIBE_CONFIGS;
@@ -138,7 +139,7 @@ class ConfigsCheck final : public ApiCheck {
     co_return ApiErrorView{};
   }
 
-  TopicRuleCheck topic_rules_{ctx_, services_};
+  UpstreamAdmission admission_{ctx_, services_};
 };
 
 class ListConfigResourcesCheck final : public ApiCheck {

@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "server/proxy/access/api_check.h"
-#include "server/proxy/access/new_topics.h"
 #include "server/proxy/access/special_checks.h"
+#include "server/proxy/access/upstream_admission.h"
 #include "server/proxy/access/upstream_lookup.h"
 #include "wire/schema/consumer_group_describe_response.h"
 #include "wire/schema/consumer_group_heartbeat_response.h"
@@ -150,8 +150,7 @@ void add_topics_of(const Subtopology& subtopology, Names& names) {
 // is missing that it may not create.
 class StreamsHeartbeatCheck final : public ApiCheck {
  public:
-  explicit StreamsHeartbeatCheck(const CheckedRequest& checked)
-      : ApiCheck(checked), new_topics_(checked.ctx, checked.services) {}
+  using ApiCheck::ApiCheck;
 
  private:
   using Request = wire::StreamsGroupHeartbeatRequest;
@@ -172,13 +171,8 @@ class StreamsHeartbeatCheck final : public ApiCheck {
       if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
       if (const ApiErrorView why = check_topic(permissions_.topic, name)) co_return why;
     }
-    for (const Request::TopicInfo* topic : internal_) {
-      for (const auto& config : topic->topic_configs)
-        if (const ApiErrorView why = check_setting(config.key, config.value))
-          co_return ApiErrorView{ErrorCode::STREAMS_INVALID_TOPOLOGY, why.message};
-    }
     if (internal_.empty()) co_return ApiErrorView{};
-    const ApiErrorView violated = co_await new_topics_.rules().apply_to_topology(internal_);
+    const ApiErrorView violated = co_await admission_.admit_topology(internal_);
     if (violated) co_return violated;
     const auto existing = co_await look_up_topics(services_, names);
     if (!existing) co_return ApiErrorView{ErrorCode::COORDINATOR_NOT_AVAILABLE};
@@ -200,13 +194,13 @@ class StreamsHeartbeatCheck final : public ApiCheck {
         co_return ApiErrorView{ErrorCode::TOPIC_AUTHORIZATION_FAILED,
                                ctx_.keep(fmt::format("Unauthorized to CREATE on topics {}.", topic->name))};
       missing.push_back({topic->name, topic->partitions > 0 ? topic->partitions : largest});
-      new_topics_.rules().check_growth(topic->name, missing.back().partitions, false);
+      admission_.admit_growth(topic->name, missing.back().partitions, false);
     }
-    co_await new_topics_.reserve(missing);
+    co_await admission_.reserve(missing);
     for (const WantedTopic& topic : missing) {
-      const ApiErrorView why = new_topics_.denial_of(topic.name);
+      const ApiErrorView why = admission_.denial_of(topic.name);
       if (!why) continue;
-      new_topics_.release_all();
+      admission_.release_all();
       // Clients know only these codes in this response.
       const bool is_final = why.code == ErrorCode::POLICY_VIOLATION;
       co_return ApiErrorView{is_final ? ErrorCode::STREAMS_INVALID_TOPOLOGY : ErrorCode::COORDINATOR_NOT_AVAILABLE,
@@ -215,7 +209,7 @@ class StreamsHeartbeatCheck final : public ApiCheck {
     co_return ApiErrorView{};
   }
 
-  NewTopics new_topics_;
+  UpstreamAdmission admission_{ctx_, services_};
   std::vector<Request::TopicInfo*> internal_;
 };
 

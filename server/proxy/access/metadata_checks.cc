@@ -4,8 +4,8 @@
 
 #include "server/metadata/state/internal_topics.h"
 #include "server/proxy/access/api_check.h"
-#include "server/proxy/access/new_topics.h"
 #include "server/proxy/access/special_checks.h"
+#include "server/proxy/access/upstream_admission.h"
 #include "server/proxy/access/upstream_lookup.h"
 #include "server/request/request_audit.h"
 #include "server/request/tenant_capacity.h"
@@ -36,8 +36,7 @@ void replace_topic_operations(const RequestContext& ctx, Topic& topic) {
 // afterwards.
 class MetadataCheck final : public ApiCheck {
  public:
-  explicit MetadataCheck(const CheckedRequest& checked)
-      : ApiCheck(checked), new_topics_(checked.ctx, checked.services) {}
+  using ApiCheck::ApiCheck;
 
  private:
   using Request = wire::MetadataRequest;
@@ -54,7 +53,7 @@ class MetadataCheck final : public ApiCheck {
     is_for_ids_ = !is_for_all_ && ctx_.api_version >= kFirstByTopicId && std::ranges::any_of(*metadata.topics, has_id);
     if (is_for_all_ || !metadata.allow_auto_topic_creation) co_return ApiErrorView{};
     std::vector<std::string_view> names;
-    is_creation_deferred_ = is_for_ids_ || new_topics_.has_policy();
+    is_creation_deferred_ = is_for_ids_ || admission_.has_policy();
     for (const auto& topic : *metadata.topics) {
       if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
       const StoredTopicView name(names.emplace_back(topic.name.value_or("")));
@@ -136,7 +135,7 @@ class MetadataCheck final : public ApiCheck {
       }
     }
     if (allowed.empty()) co_return;
-    if (new_topics_.has_policy()) {
+    if (admission_.has_policy()) {
       co_await create_by_policy(std::move(allowed), NodeId{response.controller_id});
     } else {
       co_await let_broker_create(std::move(allowed));
@@ -159,22 +158,21 @@ class MetadataCheck final : public ApiCheck {
     auto& create = *sent.as<wire::CreateTopicsRequest>();
     for (const Topic* topic : topics)
       create.topics.push_back({.name = *topic->name, .num_partitions = -1, .replication_factor = -1});
-    co_await new_topics_.add_defaults(create);
-    co_await new_topics_.reserve(wanted_topics(create));
+    co_await admission_.admit(sent);
     for (Topic* topic : topics)
-      if (new_topics_.denial_of(*topic->name).code == ErrorCode::POLICY_VIOLATION)
+      if (admission_.denial_of(*topic->name).code == ErrorCode::POLICY_VIOLATION)
         topic->error_code = ErrorCode::POLICY_VIOLATION;
-    std::erase_if(create.topics, [this](const auto& topic) { return bool(new_topics_.denial_of(topic.name)); });
+    std::erase_if(create.topics, [this](const auto& topic) { return bool(admission_.denial_of(topic.name)); });
     if (create.topics.empty()) co_return;
     const auto called = co_await create_upstream_topics(services_, controller, sent, received);
     if (!called) co_return;
     for (const auto& topic : received.as<wire::CreateTopicsResponse>()->topics) {
-      new_topics_.settle(topic.name, topic.error_code);
+      admission_.settle(topic.name, topic.error_code);
       if (topic.error_code == ErrorCode::NONE) audit_topic_on_demand(ctx_, topic.name, true);
     }
   }
 
-  NewTopics new_topics_;
+  UpstreamAdmission admission_{ctx_, services_};
   bool is_for_all_ = false;
   bool is_for_ids_ = false;
   bool is_creation_deferred_ = false;

@@ -18,8 +18,7 @@ std::unique_ptr<ApiCheck> metadata_check(const CheckedRequest& request);
 std::unique_ptr<ApiCheck> describe_topic_partitions_check(const CheckedRequest& request);
 
 // topic_checks.cc
-std::unique_ptr<ApiCheck> create_topics_check(const CheckedRequest& request);
-std::unique_ptr<ApiCheck> create_partitions_check(const CheckedRequest& request);
+std::unique_ptr<ApiCheck> growth_check(const CheckedRequest& request);
 std::unique_ptr<ApiCheck> delete_topics_check(const CheckedRequest& request);
 
 // group_checks.cc

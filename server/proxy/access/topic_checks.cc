@@ -4,10 +4,9 @@
 #include <fmt/format.h>
 
 #include "server/proxy/access/api_check.h"
-#include "server/proxy/access/new_topics.h"
 #include "server/proxy/access/special_checks.h"
+#include "server/proxy/access/upstream_admission.h"
 #include "server/proxy/access/upstream_lookup.h"
-#include "wire/schema/create_partitions_request.h"
 #include "wire/schema/create_topics_request.h"
 #include "wire/schema/create_topics_response.h"
 #include "wire/schema/delete_topics_response.h"
@@ -20,110 +19,62 @@ using wire::AnyMessage;
 using wire::EntityKind;
 using wire::ErrorCode;
 
-// Checks the permissions for a request that adds partitions, and then the tenant's rules and limits.
-class GrowthCheck : public ApiCheck {
+// Checks the permissions for CreateTopics or CreatePartitions, and then the tenant's rules and limits.  So topics that
+// the client may not change take no share of the limits.
+class GrowthCheck final : public ApiCheck {
  public:
-  explicit GrowthCheck(const CheckedRequest& checked) : ApiCheck(checked), new_topics_(checked.ctx, checked.services) {}
+  using ApiCheck::ApiCheck;
 
- protected:
-  // Called after check_elements(), so that topics that the client may not change take no share of the limits.
-  Task<void> check_limits(std::vector<WantedTopic> wanted, bool validate_only) {
-    if (tenant() == nullptr) co_return;
-    co_await new_topics_.reserve(std::move(wanted));
-    if (validate_only) new_topics_.release_all();
+ private:
+  Task<ApiErrorView> check_request() override {
+    co_await check_elements();
+    if (tenant() == nullptr) co_return ApiErrorView{};
+    co_await admission_.admit(request_);
+    if (creation_ != nullptr) co_await look_up_denied();
     is_authorized_ = true;
     co_await check_elements();
+    co_return ApiErrorView{};
   }
 
-  virtual ApiErrorView check_permission(const MessagePart& topic) { return ApiCheck::check_element(topic); }
-  virtual ApiErrorView check_limit(std::string_view topic) { return new_topics_.denial_of(topic); }
+  // Applications create their topics at each start, and expect TOPIC_ALREADY_EXISTS for one that is older than a rule.
+  Task<void> look_up_denied() {
+    std::vector<std::string_view> names;
+    for (const auto& topic : creation_->topics)
+      if (admission_.denial_of(topic.name).code == ErrorCode::POLICY_VIOLATION) names.push_back(topic.name);
+    if (names.empty()) co_return;
+    auto existing = co_await look_up_topics(services_, names);
+    if (existing) existing_denied_ = std::move(*existing);
+  }
 
-  ApiErrorView check_element(const MessagePart& element) final {
-    return is_authorized_ ? check_limit(*topic_of(element)) : check_permission(element);
+  ApiErrorView check_element(const MessagePart& element) override {
+    if (!is_authorized_) {
+      const ApiErrorView why = ApiCheck::check_element(element);
+      return why && creation_ != nullptr ? ApiErrorView{why.code, why.message.value_or("Authorization failed.")} : why;
+    }
+    const std::string_view topic = *topic_of(element);
+    if (!existing_denied_.contains(topic)) return admission_.denial_of(topic);
+    return {ErrorCode::TOPIC_ALREADY_EXISTS, ctx_.keep(fmt::format("Topic '{}' already exists.", topic))};
   }
 
   Task<ApiErrorView> check_response(AnyMessage& response) override {
     const PartList results = part(response).results();
     for (std::size_t i = 0; i < results.size(); ++i) {
       if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
-      new_topics_.settle(*topic_of(results[i]), results[i].error_code());
-    }
-    co_return ApiErrorView{};
-  }
-
-  NewTopics new_topics_;
-  bool is_authorized_ = false;
-};
-
-class CreateTopicsCheck final : public GrowthCheck {
- public:
-  using GrowthCheck::GrowthCheck;
-
- private:
-  Task<ApiErrorView> check_request() override {
-    auto& create = request<wire::CreateTopicsRequest>();
-    co_await check_elements();
-    co_await new_topics_.add_defaults(create);
-    co_await look_up_denied(create);
-    co_await check_limits(wanted_topics(create), create.validate_only);
-    co_return ApiErrorView{};
-  }
-
-  // Applications create their topics at each start, and expect TOPIC_ALREADY_EXISTS for one that is older than a rule.
-  Task<void> look_up_denied(const wire::CreateTopicsRequest& create) {
-    std::vector<std::string_view> names;
-    for (const auto& topic : create.topics)
-      if (new_topics_.denial_of(topic.name).code == ErrorCode::POLICY_VIOLATION) names.push_back(topic.name);
-    if (names.empty()) co_return;
-    auto existing = co_await look_up_topics(services_, names);
-    if (existing) existing_denied_ = std::move(*existing);
-  }
-
-  ApiErrorView check_permission(const MessagePart& topic) override {
-    const ApiErrorView why = GrowthCheck::check_permission(topic);
-    return why ? ApiErrorView{why.code, why.message.value_or("Authorization failed.")} : why;
-  }
-
-  ApiErrorView check_limit(std::string_view topic) override {
-    const ApiErrorView why = GrowthCheck::check_limit(topic);
-    if (!why || !(new_topics_.has_existed(topic) || existing_denied_.contains(topic))) return why;
-    return {ErrorCode::TOPIC_ALREADY_EXISTS, ctx_.keep(fmt::format("Topic '{}' already exists.", topic))};
-  }
-
-  Task<ApiErrorView> check_response(AnyMessage& response) override {
-    for (auto& topic : response.as<wire::CreateTopicsResponse>()->topics) {
-      if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
-      if (topic.error_code != ErrorCode::NONE ||
-          ctx_.may_see_topic(Operation::DESCRIBE_CONFIGS, StoredTopicView(topic.name)))
-        continue;
+      admission_.settle(*topic_of(results[i]), results[i].error_code());
+      if (creation_ == nullptr || results[i].error_code() != ErrorCode::NONE) continue;
+      auto& topic = response.as<wire::CreateTopicsResponse>()->topics[i];
+      if (ctx_.may_see_topic(Operation::DESCRIBE_CONFIGS, StoredTopicView(topic.name))) continue;
       topic.topic_config_error_code = ErrorCode::TOPIC_AUTHORIZATION_FAILED;
       topic.num_partitions = topic.replication_factor = -1;
       if (topic.configs) topic.configs->clear();
     }
-    co_return co_await GrowthCheck::check_response(response);
-  }
-
-  PartitionCounts existing_denied_;
-};
-
-class CreatePartitionsCheck final : public GrowthCheck {
- public:
-  using GrowthCheck::GrowthCheck;
-
- private:
-  Task<ApiErrorView> check_request() override {
-    const auto& create = request<wire::CreatePartitionsRequest>();
-    co_await check_elements();
-    std::vector<WantedTopic> wanted;
-    wanted.reserve(create.topics.size());
-    for (const auto& topic : create.topics) {
-      if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
-      wanted.push_back({topic.name, topic.count});
-      new_topics_.rules().check_growth(topic.name, topic.count, topic.assignments.has_value());
-    }
-    co_await check_limits(std::move(wanted), create.validate_only);
     co_return ApiErrorView{};
   }
+
+  const wire::CreateTopicsRequest* const creation_ = request_.as<wire::CreateTopicsRequest>();
+  UpstreamAdmission admission_{ctx_, services_};
+  PartitionCounts existing_denied_;
+  bool is_authorized_ = false;
 };
 
 // A client that may describe a topic learns whether it exists, and the name of its id.
@@ -179,13 +130,7 @@ class DeleteTopicsCheck final : public ApiCheck {
 
 }  // namespace
 
-std::unique_ptr<ApiCheck> create_topics_check(const CheckedRequest& request) {
-  return std::make_unique<CreateTopicsCheck>(request);
-}
-
-std::unique_ptr<ApiCheck> create_partitions_check(const CheckedRequest& request) {
-  return std::make_unique<CreatePartitionsCheck>(request);
-}
+std::unique_ptr<ApiCheck> growth_check(const CheckedRequest& request) { return std::make_unique<GrowthCheck>(request); }
 
 std::unique_ptr<ApiCheck> delete_topics_check(const CheckedRequest& request) {
   return std::make_unique<DeleteTopicsCheck>(request);

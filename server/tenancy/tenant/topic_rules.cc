@@ -6,6 +6,9 @@
 
 #include "server/config/files/config_text.h"
 #include "server/config/topics/topic_values.h"
+#include "server/metadata/image/config_resource.h"
+#include "wire/schema/alter_configs_request.h"
+#include "wire/schema/incremental_alter_configs_request.h"
 
 namespace muir::server {
 namespace {
@@ -54,24 +57,8 @@ TopicChoices earlier_choices(const ConfigMap& existing, const InheritedValues& i
   return choices;
 }
 
-}  // namespace
-
-ConfigResult<> check_topic_defaults(const TenantSettings& settings) {
-  if (!settings.topic_policy) return {};
-  const TopicPolicy& policy = *settings.topic_policy;
-  auto refusal = policy.check_count(TopicPolicy::kPartitions, settings.num_partitions.value_or(kUseDefault));
-  if (!refusal && settings.default_replication_factor)
-    refusal = policy.check_count(TopicPolicy::kReplicationFactor, *settings.default_replication_factor);
-  for (const auto& [key, value] : settings.topic_defaults)
-    if (!refusal) refusal = policy.check(key, value);
-  if (refusal) return invalid_config("A default of the tenant is not allowed: " + refusal->message);
-  return {};
-}
-
-InheritedValues inherited_values(const BrokerConfig& broker) {
-  return {topic_layers({}, broker), broker.num_partitions, broker.default_replication_factor};
-}
-
+// Tools copy whole descriptions.  A change that repeats the value of a key of the operator is left out, and not
+// refused.
 bool repeats_operators_value(const TenantSettings& settings, const InheritedValues& inherited,
                              const SettingChange& change) {
   if (!change.value || change.edits_list() || !is_kept_from_tenants(change.key, change.value)) return false;
@@ -98,6 +85,8 @@ MaybeTopicRefusal check_topic_settings(const TenantSettings& settings, const Inh
   return std::nullopt;
 }
 
+// Returns the settings that the host adds to these changes: defaults, replacements of inherited values, and values that
+// end a conflict with the client's.  `existing` is null for a new topic.
 SettingViews settings_of_host(const TenantSettings& settings, const InheritedValues& inherited,
                               std::span<const SettingChange> changes, const ConfigMap* existing, bool replaces_all) {
   const TopicPolicy* const policy = settings.topic_policy.get();
@@ -124,8 +113,40 @@ SettingViews settings_of_host(const TenantSettings& settings, const InheritedVal
   return added;
 }
 
-MaybeTopicRefusal apply_topic_rules(const TenantSettings& settings, const InheritedValues& inherited,
-                                    wire::CreateTopicsRequest::CreatableTopic& topic) {
+template <class Config>
+MaybeTopicRefusal apply_setting_rules(const TenantSettings& settings, const InheritedValues& inherited,
+                                      const ConfigMap* existing, std::vector<Config>& configs) {
+  constexpr bool kReplacesAll = !requires(Config config) { config.config_operation; };
+  std::erase_if(configs,
+                [&](const Config& one) { return repeats_operators_value(settings, inherited, setting_change(one)); });
+  const std::vector<SettingChange> changes = setting_changes(configs);
+  if (auto refusal = check_topic_settings(settings, inherited, changes)) return refusal;
+  for (const auto& [key, value] : settings_of_host(settings, inherited, changes, existing, kReplacesAll)) {
+    std::erase_if(configs, [name = key](const Config& deleted) { return deleted.name == name; });
+    configs.push_back({.name = key, .value = value});
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+ConfigResult<> check_topic_defaults(const TenantSettings& settings) {
+  if (!settings.topic_policy) return {};
+  const TopicPolicy& policy = *settings.topic_policy;
+  auto refusal = policy.check_count(TopicPolicy::kPartitions, settings.num_partitions.value_or(kUseDefault));
+  if (!refusal && settings.default_replication_factor)
+    refusal = policy.check_count(TopicPolicy::kReplicationFactor, *settings.default_replication_factor);
+  for (const auto& [key, value] : settings.topic_defaults)
+    if (!refusal) refusal = policy.check(key, value);
+  if (refusal) return invalid_config("A default of the tenant is not allowed: " + refusal->message);
+  return {};
+}
+
+InheritedValues inherited_values(const BrokerConfig& broker) {
+  return {topic_layers({}, broker), broker.num_partitions, broker.default_replication_factor};
+}
+
+MaybeTopicRefusal TopicAdmission::admit(NewTopic& topic) const {
   if (auto refusal = apply_setting_rules(settings, inherited, nullptr, topic.configs)) return refusal;
   const bool has_default_partitions = topic.assignments.empty() && topic.num_partitions == kUseDefault;
   if (has_default_partitions)
@@ -133,12 +154,27 @@ MaybeTopicRefusal apply_topic_rules(const TenantSettings& settings, const Inheri
   if (topic.assignments.empty() && topic.replication_factor == kUseDefault)
     topic.replication_factor = static_cast<std::int16_t>(settings.default_replication_factor.value_or(kUseDefault));
   if (settings.topic_policy) settings.topic_policy->complete(inherited, topic);
-  const std::int64_t limit = settings.limits.partitions.value_or(0);
-  if (has_default_partitions && limit > 0 &&
-      limit < (topic.num_partitions == kUseDefault ? inherited.partitions : topic.num_partitions))
-    topic.num_partitions = static_cast<std::int32_t>(limit);
+  // With a limit the number is explicit, because the controller can have another default.
+  if (const std::int64_t limit = settings.limits.partitions.value_or(0); has_default_partitions && limit > 0)
+    topic.num_partitions = static_cast<std::int32_t>(std::min<std::int64_t>(
+        limit, topic.num_partitions == kUseDefault ? inherited.partitions : topic.num_partitions));
   return settings.topic_policy ? settings.topic_policy->check_layout(topic) : std::nullopt;
 }
+
+MaybeTopicRefusal TopicAdmission::admit_growth(std::int64_t partitions, bool has_assignment) const {
+  return settings.topic_policy ? settings.topic_policy->check_growth(partitions, has_assignment) : std::nullopt;
+}
+
+template <class Resource>
+MaybeTopicRefusal TopicAdmission::admit_settings(Resource& resource, const ConfigMap& existing) const {
+  const ConfigResourceType type = config_resource_type_of(resource.resource_type);
+  if (type == ConfigResourceType::TOPIC) return apply_setting_rules(settings, inherited, &existing, resource.configs);
+  return type == ConfigResourceType::GROUP ? check_sizes(setting_changes(resource.configs)) : std::nullopt;
+}
+template MaybeTopicRefusal TopicAdmission::admit_settings(wire::AlterConfigsRequest::AlterConfigsResource&,
+                                                          const ConfigMap&) const;
+template MaybeTopicRefusal TopicAdmission::admit_settings(wire::IncrementalAlterConfigsRequest::AlterConfigsResource&,
+                                                          const ConfigMap&) const;
 
 std::optional<std::string> exceeded_topic_limit(const TenantLimits& limits, TopicCounts existing, TopicCounts more) {
   if (more.topics > 0 && limits.topics && existing.topics + more.topics > *limits.topics)

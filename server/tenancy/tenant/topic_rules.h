@@ -21,40 +21,22 @@ ConfigResult<> check_topic_defaults(const TenantSettings& settings);
 // Returns what the topics of a broker with this effective configuration inherit.
 InheritedValues inherited_values(const BrokerConfig& broker);
 
-// Returns whether a change repeats what a description shows of a key that only the operator may set.  Tools copy whole
-// descriptions, so such a change is left out of the request, and not refused.
-bool repeats_operators_value(const TenantSettings& settings, const InheritedValues& inherited,
-                             const SettingChange& change);
+// Decides whether a tenant gets the topics and settings that it wants, and completes them with its defaults.  It does
+// no I/O: a broker has the facts in its image, and a proxy asks the upstream cluster.  What it admits refers to the
+// facts. The caller then counts that towards the tenant's limits.
+struct TopicAdmission {
+  using NewTopic = wire::CreateTopicsRequest::CreatableTopic;
 
-// Checks the changes that a client wants for a topic.
-MaybeTopicRefusal check_topic_settings(const TenantSettings& settings, const InheritedValues& inherited,
-                                       std::span<const SettingChange> changes);
+  MaybeTopicRefusal admit(NewTopic& topic) const;
+  MaybeTopicRefusal admit_growth(std::int64_t partitions, bool has_assignment) const;
 
-// Returns the settings that the host adds to these changes: defaults, replacements of inherited values, and values that
-// end a conflict with the client's.  `existing` are the topic's own settings, or null for a new topic.  The result
-// refers to the arguments.
-SettingViews settings_of_host(const TenantSettings& settings, const InheritedValues& inherited,
-                              std::span<const SettingChange> changes, const ConfigMap* existing, bool replaces_all);
+  // Admits a resource of either AlterConfigs request.  `existing` are its own settings.
+  template <class Resource>
+  MaybeTopicRefusal admit_settings(Resource& resource, const ConfigMap& existing) const;
 
-// Checks and completes the settings of a topic in CreateTopics or either AlterConfigs request.
-template <class Config>
-MaybeTopicRefusal apply_setting_rules(const TenantSettings& settings, const InheritedValues& inherited,
-                                      const ConfigMap* existing, std::vector<Config>& configs) {
-  constexpr bool kReplacesAll = !requires(Config config) { config.config_operation; };
-  std::erase_if(configs,
-                [&](const Config& one) { return repeats_operators_value(settings, inherited, setting_change(one)); });
-  const std::vector<SettingChange> changes = setting_changes(configs);
-  if (auto refusal = check_topic_settings(settings, inherited, changes)) return refusal;
-  for (const auto& [key, value] : settings_of_host(settings, inherited, changes, existing, kReplacesAll)) {
-    std::erase_if(configs, [name = key](const Config& deleted) { return deleted.name == name; });
-    configs.push_back({.name = key, .value = value});
-  }
-  return std::nullopt;
-}
-
-// The same for a new topic, with its partitions and replicas.  It then refers to `settings` and `inherited`.
-MaybeTopicRefusal apply_topic_rules(const TenantSettings& settings, const InheritedValues& inherited,
-                                    wire::CreateTopicsRequest::CreatableTopic& topic);
+  const TenantSettings& settings;
+  const InheritedValues& inherited;
+};
 
 // Returns the message for a tenant that may not have `more` in addition to `existing`, or nothing if it may.
 std::optional<std::string> exceeded_topic_limit(const TenantLimits& limits, TopicCounts existing, TopicCounts more);

@@ -7,6 +7,11 @@ namespace {
 
 using NewTopic = wire::CreateTopicsRequest::CreatableTopic;
 
+MaybeTopicRefusal admit(const TenantSettings& settings, NewTopic& topic) {
+  static const InheritedValues inherited{.partitions = 4};
+  return TopicAdmission{settings, inherited}.admit(topic);
+}
+
 TEST(TopicRules, DefaultsFillOnlyWhatTheClientHasNotSet) {
   TenantSettings settings;
   settings.num_partitions = 6;
@@ -14,7 +19,7 @@ TEST(TopicRules, DefaultsFillOnlyWhatTheClientHasNotSet) {
   settings.topic_defaults = {{"cleanup.policy", "compact"}, {"retention.ms", "1000"}};
   NewTopic topic{.name = "orders", .num_partitions = kUseDefault, .replication_factor = 2};
   topic.configs.push_back({.name = "retention.ms", .value = "5"});
-  EXPECT_EQ(apply_topic_rules(settings, {}, topic), std::nullopt);
+  EXPECT_EQ(admit(settings, topic), std::nullopt);
   EXPECT_EQ(topic.num_partitions, 6);
   EXPECT_EQ(topic.replication_factor, 2);
   ASSERT_EQ(topic.configs.size(), 2);
@@ -24,13 +29,23 @@ TEST(TopicRules, DefaultsFillOnlyWhatTheClientHasNotSet) {
 
 TEST(TopicRules, TheBrokerChoosesThePartitionsWithoutADefaultOrAnAssignment) {
   NewTopic topic{.name = "orders", .num_partitions = kUseDefault, .replication_factor = kUseDefault};
-  EXPECT_EQ(apply_topic_rules({}, {}, topic), std::nullopt);
+  EXPECT_EQ(admit({}, topic), std::nullopt);
   EXPECT_EQ(topic.num_partitions, kUseDefault);
   TenantSettings settings;
   settings.num_partitions = 6;
   topic.assignments.emplace_back();
-  EXPECT_EQ(apply_topic_rules(settings, {}, topic), std::nullopt);
+  EXPECT_EQ(admit(settings, topic), std::nullopt);
   EXPECT_EQ(topic.num_partitions, kUseDefault);
+}
+
+TEST(TopicRules, WithALimitTheInheritedPartitionsAreExplicitAndFit) {
+  for (const auto& [limit, partitions] : {std::pair(10, 4), std::pair(3, 3)}) {
+    TenantSettings settings;
+    settings.limits.partitions = limit;
+    NewTopic topic{.name = "orders", .num_partitions = kUseDefault, .replication_factor = kUseDefault};
+    EXPECT_EQ(admit(settings, topic), std::nullopt);
+    EXPECT_EQ(topic.num_partitions, partitions);
+  }
 }
 
 TEST(TopicRules, ALimitCanBeReachedButNotExceeded) {
