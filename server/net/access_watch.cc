@@ -49,7 +49,8 @@ std::string_view lost_certificate(const ListenerTrust* trust, const Session& ses
 bool is_same_issuer(const SaslListenerConfig& a, const SaslListenerConfig& b) {
   if (!a.oauth || !b.oauth) return !a.oauth && !b.oauth;
   return a.oauth->jwks_url == b.oauth->jwks_url && a.oauth->rules.issuer == b.oauth->rules.issuer &&
-         a.oauth->rules.audiences == b.oauth->rules.audiences;
+         a.oauth->rules.audiences == b.oauth->rules.audiences &&
+         a.oauth->rules.subject_claim == b.oauth->rules.subject_claim;
 }
 
 // A connection keeps the SASL settings that it has begun with.

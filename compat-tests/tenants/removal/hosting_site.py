@@ -25,6 +25,7 @@ SHA_256, SHA_512 = "SCRAM-SHA-256", "SCRAM-SHA-512"
 PASSWORD = "first-secret"
 TENANT_LISTENERS = {"MUTUAL": "SSL", "LOGIN": "SASL_SSL"}
 LISTENERS = {"PLAINTEXT": "PLAINTEXT", **TENANT_LISTENERS, "STAFF": "SSL", "STAFFLOGIN": "SASL_PLAINTEXT"}
+BOOTSTRAP = " bootstrap"  # After the name of a proxy, it stands for the bootstrap ports instead of those of node 2.
 USERS = ("alice", "bob")
 ANONYMOUS_TLS = tls_of()
 
@@ -61,7 +62,7 @@ def park_in_fetch(peer: Peer) -> Peer:
         return {"max_wait_ms": wait_ms, "min_bytes": 1,
                 "topics": [{"topic": "empty", "partitions": [{"partition": partition, "partition_max_bytes": 1000}]}]}
 
-    assert not errors_in(call_once(peer, "CreateTopics", 5, topics=[topic("empty", 2)], timeout_ms=LONG_MS))
+    assert errors_in(call_once(peer, "CreateTopics", 5, topics=[topic("empty", 2)], timeout_ms=LONG_MS)) <= {"TOPIC_ALREADY_EXISTS"}
     led_here = last_result(lambda: [one for one in (0, 1) if not errors_in(call_once(peer, "Fetch", 11, **request(one, 0)))])
     peer.send(request_frame("Fetch", 11, **request(led_here[0], LONG_MS)))
     return peer
@@ -89,7 +90,11 @@ class Site(contextlib.ExitStack):
                            LISTENERS)
         (folder / "console.properties").write_text(f"bootstrap.servers={self.proxy.address}")
         self.proxy.settings["muir.admin.console.client.config"] = str(folder / "console.properties")
-        self.addresses["proxy"] = {listener: self.proxy.broker_address(2, listener) for listener in LISTENERS}
+        self.add_proxy("proxy", self.proxy)
+
+    def add_proxy(self, name: str, proxy: Proxy) -> None:
+        self.addresses[name] = {listener: proxy.broker_address(2, listener) for listener in proxy.listeners}
+        self.addresses[name + BOOTSTRAP] = {listener: proxy.address_of(listener) for listener in proxy.listeners}
 
     def settings(self, name: str) -> dict[str, Any]:
         return {"muir.shards": "2", "muir.tenants.listeners": ",".join(TENANT_LISTENERS), **self.host.server.key_settings("PEM"),
