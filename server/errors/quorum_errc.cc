@@ -42,6 +42,8 @@ class QuorumCategory : public boost::system::error_category {
         return "the metadata log has failed";
       case QuorumErrc::invalid_snapshot:
         return "invalid metadata snapshot id";
+      case QuorumErrc::access_ended:
+        return "the access of the client has ended";
     }
     return "unknown error of the metadata quorum";
   }

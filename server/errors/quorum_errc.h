@@ -29,6 +29,7 @@ enum class QuorumErrc {
   log_failed,        // A write or sync failed.  Nothing is appended any more; the process must stop and start again.
   invalid_snapshot,  // A snapshot above the high watermark, within a batch, or one that is there already.
   voters_not_committed,  // The last change of the voters, or the leader's epoch, is not committed.  Try again later.
+  access_ended,          // The sender has lost its credential or permission, which its broker did not know yet.
 };
 
 const boost::system::error_category& quorum_category() noexcept;

@@ -130,7 +130,7 @@ ErrorCode to_wire(const Error& error) {
     code = error == HandlerErrc::no_producer_ids ? ErrorCode::COORDINATOR_LOAD_IN_PROGRESS
                                                  : ErrorCode::TOPIC_AUTHORIZATION_FAILED;
   } else if (error.category() == quorum_category()) {
-    code = ErrorCode::NOT_CONTROLLER;
+    code = error == QuorumErrc::access_ended ? ErrorCode::CLUSTER_AUTHORIZATION_FAILED : ErrorCode::NOT_CONTROLLER;
   } else if (error.category() == make_error_code(NodeErrc{}).category()) {
     code = ErrorCode::REQUEST_TIMED_OUT;
   } else if (error.category() == wire::record_category()) {

@@ -38,7 +38,7 @@ Response refuse(RequestContext& ctx, const Request& request, const ApiError& err
 // connection lasts with the credential that it sets, or with the one that it leaves.
 void follow_own_change(RequestContext& ctx, const Request& request) {
   const Session& session = ctx.session();
-  if (session.proof == nullptr || !session.proof->password) return;
+  if (session.proof == nullptr || !session.proof->password || session.is_forwarded) return;
   if (session.tenant != nullptr && !has_users_of_tenant(session)) return;
   PasswordProof& proof = *session.proof->password;
   const ScramImage& scram = ctx.access_image().scram;
@@ -56,6 +56,14 @@ void follow_own_change(RequestContext& ctx, const Request& request) {
   }
 }
 
+// A delegation token outlives the password of its owner, and must not bring it back.
+bool sets_own_password_by_token(RequestContext& ctx, const Request& request) {
+  const Session& session = ctx.session();
+  return session.proof != nullptr && !session.proof->token_id.empty() &&
+         ends_with_credentials(session, closes_on_removal(ctx.services())) &&
+         std::ranges::any_of(request.upsertions, [&](const auto& one) { return one.name == session.principal.name; });
+}
+
 }  // namespace
 
 // AlterUserScramCredentials (API key 51): sets and deletes SCRAM credentials of users (KIP-554).  Version 0.  Forwarded
@@ -63,6 +71,10 @@ void follow_own_change(RequestContext& ctx, const Request& request) {
 Task<Response> handle(RequestContext& ctx, const Request& request) {
   if (!ctx.may_access_cluster())
     co_return refuse(ctx, request, ApiError::with_default_message(ErrorCode::CLUSTER_AUTHORIZATION_FAILED));
+  if (sets_own_password_by_token(ctx, request))
+    co_return refuse(
+        ctx, request,
+        {ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "A delegation token cannot set the password of its owner."});
   follow_own_change(ctx, request);
   auto response = co_await forward(ctx, request);
   if (!response) co_return refuse(ctx, request, ApiError(to_wire(response.error())));

@@ -8,6 +8,7 @@
 #include "server/kraft/quorum/active_controller.h"
 #include "server/net/pipeline.h"
 #include "server/request/authorizers/forwarded_token.h"
+#include "server/request/client_proof.h"
 #include "server/request/enveloped_session.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
@@ -27,26 +28,6 @@ Response refuse(ErrorCode error) {
   return response;
 }
 
-struct Identity {
-  auth::Principal principal;
-  std::shared_ptr<const auth::AccessToken> token;  // May be null.
-};
-
-std::optional<Identity> read_principal(std::optional<ByteView> bytes) {
-  if (!bytes) return std::nullopt;
-  wire::Reader reader(*bytes);
-  const std::int16_t version = reader.read_int16();
-  wire::DefaultPrincipalData data;
-  if (!reader.ok() || !wire::DefaultPrincipalData::kVersions.contains(version)) return std::nullopt;
-  if (!decode(reader, version, data)) return std::nullopt;
-  Identity identity{{std::string(data.type), std::string(data.name)}, nullptr};
-  if (const auto content = data.unknown_tagged_fields.find(RemoteController::kTokenTag)) {
-    identity.token = decode_forwarded_token(as_text(*content));
-    if (identity.token == nullptr) return std::nullopt;
-  }
-  return identity;
-}
-
 std::string read_address(ByteView bytes) {
   std::array<char, INET6_ADDRSTRLEN> text{};
   if (bytes.size() != sizeof(in_addr) && bytes.size() != sizeof(in6_addr)) return "";
@@ -54,17 +35,25 @@ std::string read_address(ByteView bytes) {
   return text.data();
 }
 
-// The session of the client whose request was passed on.
-std::shared_ptr<EnvelopedSession> session_of(const Session& broker, Identity identity, std::string host) {
+// Returns the session of the client whose request was passed on, or null if its principal is malformed.
+std::shared_ptr<EnvelopedSession> session_of(const Session& broker, const wire::EnvelopeRequest& request) {
+  wire::Reader reader(request.request_principal.value_or(ByteView()));
+  const std::int16_t version = reader.read_int16();
+  wire::DefaultPrincipalData data;
+  if (!reader.ok() || !wire::DefaultPrincipalData::kVersions.contains(version) || !decode(reader, version, data))
+    return nullptr;
   auto session = std::make_shared<EnvelopedSession>();
   session->listener_name = broker.listener_name;
   session->security_protocol = broker.security_protocol;
   session->is_controller_listener = true;
   session->is_authenticated = true;
-  session->client_host = std::move(host);
-  session->principal = std::move(identity.principal);
-  session->access_token = std::move(identity.token);
-  return session;
+  session->client_host = read_address(request.client_host_address);
+  session->principal = {std::string(data.type), std::string(data.name)};
+  const auto token = data.unknown_tagged_fields.find(RemoteController::kTokenTag);
+  const auto proof = data.unknown_tagged_fields.find(RemoteController::kProofTag);
+  if (token) session->access_token = decode_forwarded_token(as_text(*token));
+  if (proof) session->proof = ClientProof::decode(*proof, session->principal.name);
+  return (token && !session->access_token) || (proof && !session->proof) ? nullptr : session;
 }
 
 }  // namespace
@@ -76,9 +65,8 @@ Task<Response> handle(RequestContext& ctx, const wire::EnvelopeRequest& request)
   Services& services = ctx.services();
   if (services.get<NodeServices>().active_controller.id() != services.config.node_id)
     co_return refuse(ErrorCode::NOT_CONTROLLER);
-  auto principal = read_principal(request.request_principal);
-  if (!principal) co_return refuse(ErrorCode::PRINCIPAL_DESERIALIZATION_FAILURE);
-  const auto session = session_of(ctx.session(), std::move(*principal), read_address(request.client_host_address));
+  const auto session = session_of(ctx.session(), request);
+  if (!session) co_return refuse(ErrorCode::PRINCIPAL_DESERIALIZATION_FAILURE);
   ctx.keep_alive(session);
   Frame frame;
   frame.bytes = request.request_data;

@@ -125,7 +125,7 @@ void attend_quotas(RequestContext& context) {
 // The AccessWatch closes such a connection within its interval, which would be enough to create a new credential.
 bool acts_after_removal(RequestContext& context) {
   const Session& session = context.session();
-  if (session.proof == nullptr) return false;
+  if (session.proof == nullptr || session.is_forwarded) return false;  // The controller checks when it decides.
   if (!changes_metadata(context.api_key) && context.api_key != wire::ApiKey::CREATE_DELEGATION_TOKEN) return false;
   return ends_with_credentials(session, closes_on_removal(context.services())) &&
          !removed_from_cluster(*context.services().metadata.image(), session).empty();

@@ -3,8 +3,33 @@
 #include "server/metadata/image/metadata_image.h"
 #include "server/request/services.h"
 #include "server/tenancy/tenant/tenant_session.h"
+#include "wire/codec/reader.h"
+#include "wire/codec/writer.h"
 
 namespace muir::server {
+
+std::string ClientProof::encode() const {
+  wire::Writer out;
+  out.write_int64(token_expires_at_ms);
+  out.write_string(token_id, false);
+  if (password) {
+    out.write_string(password->id, false);
+    for (const std::string& id : password->next_ids) out.write_string(id, false);
+  }
+  return std::string(as_text(out.bytes()));
+}
+
+std::shared_ptr<ClientProof> ClientProof::decode(ByteView bytes, const std::string& user) {
+  wire::Reader in(bytes);
+  const auto read_id = [&in] { return std::string(in.read_text(in.read_uint16())); };
+  auto proof = std::make_shared<ClientProof>();
+  proof->token_expires_at_ms = in.read_int64();
+  proof->token_id = read_id();
+  if (in.remaining() > 0) proof->password = PasswordProof{user, read_id()};
+  for (std::size_t i = 0; i < PasswordProof::kNextIdsMax && in.remaining() > 0; ++i)
+    proof->password->next_ids.push_back(read_id());
+  return in.ok() ? proof : nullptr;
+}
 
 bool has_users_of_tenant(const Session& session) {
   return session.tenancy != nullptr && (session.tenancy->is_by_address || session.tenancy->delegated_from);
@@ -12,7 +37,7 @@ bool has_users_of_tenant(const Session& session) {
 
 // A node without its controller could not learn that a mistake has been corrected.
 bool ends_with_credentials(const Session& session, bool closes_on_removal) {
-  return session.tenancy != nullptr || (closes_on_removal && !session.is_controller_listener);
+  return session.tenancy != nullptr || session.is_forwarded || (closes_on_removal && !session.is_controller_listener);
 }
 
 bool closes_on_removal(const Services& services) {

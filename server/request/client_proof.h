@@ -22,6 +22,11 @@ struct ClientProof {
     return *session.proof;
   }
 
+  // These convert the password and the token for an Envelope: docs/internals/formats/private-calls.md.  Malformed bytes
+  // give null.
+  std::string encode() const;
+  static std::shared_ptr<ClientProof> decode(ByteView bytes, const std::string& user);
+
   std::optional<PasswordProof> password;
   std::string token_id;  // Of a delegation token; empty if there is none.
   std::int64_t token_expires_at_ms = 0;
@@ -35,7 +40,7 @@ inline constexpr std::string_view kCertificateRevoked = "the client's certificat
 bool has_users_of_tenant(const Session& session);
 
 // Returns whether the connection ends with the cluster's own credentials.  It does on a listener that has tenants, and
-// with muir.connections.close.on.removal.
+// with muir.connections.close.on.removal.  A forwarded request has a proof only if its connection does.
 bool ends_with_credentials(const Session& session, bool closes_on_removal);
 bool closes_on_removal(const Services& services);
 

@@ -6,7 +6,6 @@
 #include "auth/sasl/digest.h"
 #include "server/broker/tenants/access_decision.h"
 #include "server/broker/tenants/old_secrets.h"
-#include "server/metadata/image/password_proof.h"
 #include "server/metadata/state/internal_topics.h"
 #include "server/replica/partitions/same_payer.h"
 #include "server/replica/partitions/special_timestamp.h"
@@ -272,8 +271,7 @@ Task<Result<ConfigResult<>>> TenantStore::change(TenantChange change) {
 }
 
 Task<Result<KeptTexts>> TenantStore::change_access(std::string tenant, DecisionToMake decision,
-                                                   ControllerRequest surroundings, const PasswordProof* author,
-                                                   const DecisionToMake* second) {
+                                                   ControllerRequest surroundings, const DecisionToMake* second) {
   const bool changes_users = decision.request_if<wire::AlterUserScramCredentialsRequest>() != nullptr;
   std::optional<Turn> turn;
   if (!changes_users || surroundings.principal != nullptr) {  // A user cannot delay its removal by the operator.
@@ -284,7 +282,7 @@ Task<Result<KeptTexts>> TenantStore::change_access(std::string tenant, DecisionT
   if (!changes_users) {
     const auto caught_up = co_await catch_up();
     if (!caught_up) co_return caught_up.error();
-    co_return co_await decide_and_write(tenant, decision, surroundings, author);
+    co_return co_await decide_and_write(tenant, decision, surroundings);
   }
   const SamePayer payer;
   const Instant deadline = shard_.clock().now() + kPatience;
@@ -292,18 +290,19 @@ Task<Result<KeptTexts>> TenantStore::change_access(std::string tenant, DecisionT
   payer.enter();
   const auto is_first = co_await take_turn_of_brokers(deadline);
   if (!is_first) co_return is_first.error();
-  auto texts = co_await decide_and_write(tenant, decision, surroundings, author);
-  if (texts && second != nullptr) texts = co_await decide_and_write(tenant, *second, surroundings, author);
+  auto texts = co_await decide_and_write(tenant, decision, surroundings);
+  if (texts && second != nullptr) texts = co_await decide_and_write(tenant, *second, surroundings);
   TenantRecords end_of_turn(1, TenantRecord{turn_key_, std::nullopt});
   [[maybe_unused]] const auto ended = co_await write(std::move(end_of_turn));  // Otherwise it expires.
   co_return texts;
 }
 
 Task<Result<KeptTexts>> TenantStore::decide_and_write(const std::string& tenant, DecisionToMake decision,
-                                                      ControllerRequest surroundings, const PasswordProof* author) {
+                                                      ControllerRequest surroundings) {
   const TenantTable::Entry* entry = table_.find(tenant);
   if (entry == nullptr || entry->is_deleted()) co_return ReplicaErrc::policy_violation;
-  if (author != nullptr && !author->holds_in(entry->access.scram)) co_return ReplicaErrc::policy_violation;
+  if (surroundings.permissions != nullptr && !surroundings.permissions->hold_in(entry->access))
+    co_return ReplicaErrc::policy_violation;
   MetadataImage access = entry->access;
   access.features = dependencies_.metadata.published()->features;
   Result<AccessDecision> decided = ReplicaErrc::request_timed_out;

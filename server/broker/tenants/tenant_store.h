@@ -21,7 +21,6 @@
 namespace muir::server {
 
 class Pool;
-struct PasswordProof;
 class UsageHistory;
 
 // The tenants of a broker.  It follows the topic __muir_tenants, gives each new state to all shards, and writes changes
@@ -78,10 +77,10 @@ class TenantStore final : private ReplayTable {
 
   // Decides a tenant's request about its ACLs, SCRAM users or quotas as the controller would, and stores the result.
   // Returns the texts that the response views.  Fails as write(), or with policy_violation beyond the limits above.
-  // It fails so too if `author` has lost its password.  The brokers take turns for changes of users, so none comes
-  // between that check, the change, and `second`, whose texts are then returned.  Both may be null.
+  // It fails so too if the sender has lost its access.  The brokers take turns for changes of users, so none comes
+  // between that check, the change, and `second`, whose texts are then returned.  It may be null.
   Task<Result<KeptTexts>> change_access(std::string tenant, DecisionToMake decision, ControllerRequest surroundings,
-                                        const PasswordProof* author = nullptr, const DecisionToMake* second = nullptr);
+                                        const DecisionToMake* second = nullptr);
 
  private:
   class Turn;
@@ -93,7 +92,7 @@ class TenantStore final : private ReplayTable {
   Task<Result<>> take_turn(const std::string& tenant);
   Task<Result<>> take_turn_of_brokers(Instant deadline);
   Task<Result<KeptTexts>> decide_and_write(const std::string& tenant, DecisionToMake decision,
-                                           ControllerRequest surroundings, const PasswordProof* author);
+                                           ControllerRequest surroundings);
   Task<Result<>> await_published(Offset end, Instant deadline);
   Task<Result<>> append(OwnedBytes batch, Instant deadline);
   Task<bool> pause_before(Instant deadline);

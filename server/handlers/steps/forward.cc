@@ -7,11 +7,14 @@
 #include "server/config/authorizer_config.h"
 #include "server/errors/quorum_errc.h"
 #include "server/kraft/channel/node_services.h"
+#include "server/request/api_permissions.h"
 #include "server/request/authorizers/forwarded_token.h"
 #include "server/request/client_proof.h"
 #include "server/request/enveloped_session.h"
+#include "server/request/tenancy.h"
 #include "server/request/verdicts.h"
 #include "server/runtime/listener_shard.h"
+#include "server/tenancy/tenant/tenant_cache.h"
 
 namespace muir::server {
 
@@ -48,12 +51,7 @@ Task<Result<ControllerReply>> decide_for_tenant(RequestContext& ctx, ControllerM
     co_return co_await services.get<NodeServices>().controller.send(messages, surroundings);
   TenantStore& store = services.get<TenantStore>();
   const std::string tenant = ctx.session().tenant->name();
-  const Session& session = ctx.session();
-  std::optional<PasswordProof> author;
-  if (session.proof != nullptr && has_users_of_tenant(session)) author = session.proof->password;
-  const auto change = [&] {
-    return store.change_access(tenant, messages.here, surroundings, author ? &*author : nullptr);
-  };
+  const auto change = [&] { return store.change_access(tenant, messages.here, surroundings); };
   auto texts = co_await call(*services.shards.front(), change);
   if (!texts) co_return texts.error();
   co_return ControllerReply{std::make_shared<const KeptTexts>(std::move(*texts)), std::nullopt};
@@ -66,14 +64,19 @@ std::string_view token_to_forward(RequestContext& ctx) {
   return ctx.keep(encode_forwarded_token(*session.access_token, session.principal.name));
 }
 
+bool depends_on_proof(RequestContext& ctx) {
+  return ctx.session().proof != nullptr && ends_with_credentials(ctx.session(), closes_on_removal(ctx.services()));
+}
+
 Task<Result<ControllerReply>> decide(RequestContext& ctx, ControllerMessages messages, ControllerRequest surroundings) {
   const Session& session = ctx.session();
   if (session.tenant != nullptr) return decide_for_tenant(ctx, messages, surroundings);
   ControllerChannel& controller = ctx.services().get<NodeServices>().controller;
   // A controller that is not active refuses: the broker or the tool then asks the active one.
   if (session.is_controller_listener) return controller.decide(messages, surroundings);
-  return controller.forward(messages, surroundings,
-                            {session.principal, session.client_host, ctx.client_id, token_to_forward(ctx)});
+  RemoteController::Client client{session.principal, session.client_host, ctx.client_id, token_to_forward(ctx)};
+  if (depends_on_proof(ctx)) client.proof = ctx.keep(session.proof->encode());
+  return controller.forward(messages, surroundings, client);
 }
 
 // The listener shard must not wait for the first shard, which may wait for a disk.  It gets each image last, so it
@@ -93,6 +96,27 @@ Task<void> until_published(RequestContext& ctx, Offset end, std::chrono::millise
 }
 
 }  // namespace
+
+// The store of the tenants calls this on its own shard, after it has read all changes, with the tenant's users and
+// ACLs.
+bool RequestPermissions::hold_in(const MetadataImage& state) const {
+  const Session& session = ctx_.session();
+  if (session.tenant == nullptr && depends_on_proof(ctx_) && !removed_from_cluster(state, session).empty())
+    return false;
+  if (!changes_access(ctx_.api_key)) return true;
+  const auth::Authorizer* authorizer = &ctx_.authorizer();
+  if (session.tenant != nullptr) {
+    const TenantSet& tenants = *ctx_.services().tenants->current();
+    if (!lost_admission(tenants, session, &session.principal).empty()) return false;
+    if (has_users_of_tenant(session) && session.proof && session.proof->password &&
+        !session.proof->password->holds_in(state.scram))
+      return false;
+    authorizer = &tenants.find(session.tenant->name())->authorizer();
+  }
+  const Operation operation = permissions_of(ctx_.api_key).cluster;
+  return authorizer->is_remote() ||
+         authorizer->decide(state.acls.index(), {session.principal, session.client_host}, operation, auth::kCluster);
+}
 
 // A client that may create topics in the whole cluster does not need the permission for the topic.  Only a denial for
 // the topic is written to the audit log.

@@ -21,6 +21,7 @@ class RequestPermissions final : public Permissions {
  public:
   // Called on the request's shard.  Later checks on the controller's thread use the ACLs of this moment.
   explicit RequestPermissions(RequestContext& ctx) : ctx_(ctx), image_(ctx.services().metadata.image()) {}
+  bool hold_in(const MetadataImage& state) const override;
   bool may_create_topic(std::string_view topic) const override;
   bool may_describe_topic_to_delete(std::string_view topic) const override;
   bool may_describe_topic_configs(std::string_view topic) const override;
@@ -39,7 +40,7 @@ class RequestPermissions final : public Permissions {
     return may(operation, {auth::ResourceType::TOPIC, topic});
   }
 
-  const RequestContext& ctx_;
+  RequestContext& ctx_;
   const MetadataImagePtr image_;
 };
 

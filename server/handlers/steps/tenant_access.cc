@@ -109,7 +109,7 @@ Task<Result<KeptTexts>> change_tenant_users(AccessCall& access, wire::AlterUserS
   const DecisionToMake decision(request, response);
   if (!second) co_return co_await access.store.change_access(access.tenant, decision, surroundings);
   const DecisionToMake next(*second, second_response);
-  auto texts = co_await access.store.change_access(access.tenant, decision, surroundings, nullptr, &next);
+  auto texts = co_await access.store.change_access(access.tenant, decision, surroundings, &next);
   response.results.insert(response.results.end(), second_response.results.begin(), second_response.results.end());
   for (auto& result : response.results) {
     result.user = second->deletions.empty() ? second->upsertions.front().name : second->deletions.front().name;

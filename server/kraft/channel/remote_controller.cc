@@ -55,13 +55,14 @@ ControllerLane lane_of(wire::ApiKey api) {
 }
 
 // Returns the principal in the format of Kafka's DefaultKafkaPrincipalBuilder.
-Result<OwnedBytes> serialize(const auth::Principal& principal, std::string_view token) {
+Result<OwnedBytes> serialize(const RemoteController::Client& client) {
   wire::Writer writer;
   writer.write_int16(kPrincipalVersion);
   wire::DefaultPrincipalData data;
-  data.type = principal.type;
-  data.name = principal.name;
-  if (!token.empty()) data.unknown_tagged_fields.add(RemoteController::kTokenTag, as_bytes(token));
+  data.type = client.principal.type;
+  data.name = client.principal.name;
+  if (!client.token.empty()) data.unknown_tagged_fields.add(RemoteController::kTokenTag, as_bytes(client.token));
+  if (!client.proof.empty()) data.unknown_tagged_fields.add(RemoteController::kProofTag, as_bytes(client.proof));
   const auto encoded = encode(writer, kPrincipalVersion, data);
   if (!encoded) return encoded.error();
   return writer.take();
@@ -181,7 +182,7 @@ Task<Result<ResponseFrame>> RemoteController::forward(MessagePair messages, std:
   const auto begun = begin_request_frame(writer, messages.api_key(), version, 0, client.client_id);
   if (!begun) co_return begun.error().code;
   if (const auto encoded = messages.encode_request(writer, version); !encoded) co_return encoded.error();
-  const auto principal = serialize(client.principal, client.token);
+  const auto principal = serialize(client);
   if (!principal) co_return principal.error();
   const OwnedBytes address = address_bytes(client.host);
   wire::EnvelopeRequest envelope;

@@ -34,9 +34,11 @@ class RemoteController {
     const auth::Principal& principal;
     const std::string& host;
     std::string_view client_id;
-    std::string_view token{};  // The content of the principal's tagged field kTokenTag.  Empty: there is none.
+    // These are the contents of the principal's tagged fields kTokenTag and kProofTag.  An empty one is left out.
+    std::string_view token{}, proof{};
   };
   static constexpr std::uint32_t kTokenTag = 575;  // Defined by Strimzi's OAuthKafkaPrincipalBuilder.
+  static constexpr std::uint32_t kProofTag = 10'000;
 
   // Everything passed outlives this object.
   RemoteController(NodeId self, const ActiveController& active, const std::vector<Shard*>& shards, Pool& pool,

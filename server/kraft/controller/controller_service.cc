@@ -110,6 +110,8 @@ Task<Result<Committed>> ControllerService::decide_at_home(DecisionToMake to_make
   while (heartbeat == nullptr && is_active() && controller_.is_full())
     static_cast<void>(co_await commit_up_to(applied_end_));
   if (!is_active()) co_return QuorumErrc::not_leader;
+  if (surroundings.permissions != nullptr && !surroundings.permissions->hold_in(controller_.image()))
+    co_return QuorumErrc::access_ended;
   const Instant queued_at = std::exchange(surroundings.now, shard_.clock().now());
   record(Measure::controller_queue, surroundings.now - queued_at);
   surroundings.wall_ms = shard_.clock().wall_ms();

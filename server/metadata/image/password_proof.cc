@@ -39,12 +39,15 @@ std::optional<PasswordProof> PasswordProof::current(const ScramImage& scram, con
 }
 
 bool PasswordProof::holds_in(const ScramImage& scram) const {
-  return has_password(scram, *this, id) || has_password(scram, *this, next_id);
+  const auto is_stored = [&](const std::string& one) { return has_password(scram, *this, one); };
+  return is_stored(id) || std::ranges::any_of(next_ids, is_stored);
 }
 
 void PasswordProof::add(const ScramImage& scram, std::string other_id) {
-  if (has_password(scram, *this, next_id)) id = next_id;
-  next_id = std::move(other_id);
+  next_ids.push_back(std::move(other_id));
+  if (next_ids.size() <= kNextIdsMax) return;
+  if (has_password(scram, *this, next_ids.front())) id = next_ids.front();
+  next_ids.erase(next_ids.begin());
 }
 
 }  // namespace muir::server

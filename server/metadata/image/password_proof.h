@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "wire/base/bytes.h"
 
@@ -15,6 +16,8 @@ std::string password_id(ByteView stored_key);
 
 // The SCRAM credential whose password a client has proved.  Its access ends with that credential (ADR 135).
 struct PasswordProof {
+  static constexpr std::size_t kNextIdsMax = 8;
+
   // Returns the proof of a client that has just logged in by the SCRAM mechanism of this number, or by PLAIN if there
   // is no number.  Returns nothing if the user has no such credential.
   static std::optional<PasswordProof> current(const ScramImage& scram, const std::string& user,
@@ -29,7 +32,8 @@ struct PasswordProof {
   std::string user;
   std::string id;
   bool is_plain = false;  // The client has sent the password itself, which a superseded credential does not accept.
-  std::string next_id{};  // From the last add().
+  // These are from the last calls of add().  The controller may have applied more of them than this node.
+  std::vector<std::string> next_ids{};
 };
 
 }  // namespace muir::server
