@@ -7,9 +7,9 @@ import struct
 import threading
 from typing import Any
 
+from harness.fake_broker import Accepted, metadata_body
 from harness.polling import eventually
 from harness.schema_messages import APIS, Codec, uvarint
-from proxy.fake_broker import Accepted, metadata_body
 
 METADATA, API_VERSIONS, LINK_CALL = 3, 18, 44
 LINK_RESOURCE, BODY_TAG, INVALID_CONFIG = 76, 7676, 40

@@ -3,19 +3,19 @@
 """The proxy in front of brokers that the test plays itself: it sees every byte, and can send wrong ones."""
 
 import concurrent.futures
-import select
 import socket
 import struct
 import tempfile
 import unittest
 
 from harness.cursor import Cursor
+from harness.fake_broker import TENANT, FakeBroker, metadata_body, versions_body
 from harness.kafka_messages import FETCH, METADATA, PRODUCE, produce_request, string
 from harness.polling import SECONDS_MAX, eventually
 from harness.proxy_process import Proxy, Settings
 from harness.raw_connection import API_VERSIONS, RawConnection, api_versions_request, request_header
 from harness.schema_client import request_frame
-from proxy.fake_broker import TENANT, FakeBroker, metadata_body, versions_body
+from harness.security.raw_login import log_in
 from proxy.proxy_requests import compact
 
 FIND_COORDINATOR, HEARTBEAT, DESCRIBE_GROUPS, SASL_HANDSHAKE, SASL_AUTHENTICATE = 10, 12, 15, 17, 36
@@ -23,6 +23,8 @@ DELETE_TOPICS, TXN_OFFSET_COMMIT, VOTE, DESCRIBE_TRANSACTIONS, SHARE_FETCH = 20,
 COORDINATOR_NOT_AVAILABLE, UNSUPPORTED_VERSION, REBOOTSTRAP_REQUIRED = 15, 35, 129
 HIGH_ID = 2**30 + 5
 UNKNOWN_TAG = b"\x01\x63\x06secret"
+PASSTHROUGH: Settings = {"listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT", "muir.proxy.credentials": "passthrough",
+                         "muir.proxy.upstream.security.protocol": "SASL_PLAINTEXT"}
 
 
 def heartbeat(group: str = "g", tags: bytes = b"\0") -> bytes:
@@ -61,6 +63,10 @@ class FakeUpstream(unittest.TestCase):
         client = self.connect(request)
         received = self.broker.accept().respond(body)
         return received, client.receive()[4:]
+
+    def assert_only_renumbered(self, request: bytes, body: bytes) -> None:
+        """The proxy gives an ApiVersions request the next of its own correlation ids."""
+        self.assertEqual(self.forward(request, body), (request[:4] + struct.pack(">i", 2) + request[8:], body))
 
     def port_of(self, node: int) -> int:
         return int(self.proxy.broker_address(node).rsplit(":", 1)[1])
@@ -117,19 +123,19 @@ class FakeUpstream(unittest.TestCase):
         client = self.connect(api_versions_request(99))
         self.assertEqual(client.receive()[4:], versions_body(UNSUPPORTED_VERSION, {API_VERSIONS: (0, 5)}))
         self.assertIsNone(client.call(request_header(HEARTBEAT, 99, 1) + b"\0"))
-        self.assertEqual(select.select([self.broker.listener], [], [], 0)[0], [])
+        self.assertFalse(self.broker.has_caller())
 
     def test_an_older_broker_refuses_a_version_of_api_versions_itself(self) -> None:
         self.start()
         body = versions_body(UNSUPPORTED_VERSION, {API_VERSIONS: (0, 3)})
-        self.assertEqual(self.forward(api_versions_request(4), body), (api_versions_request(4), body))
+        self.assert_only_renumbered(api_versions_request(4), body)
 
     def test_the_expected_cluster_is_checked_by_the_broker_or_as_a_tenant_knows_it(self) -> None:
         request = request_header(API_VERSIONS, 5, 1) + b"\0" + compact("a") + compact("1") + compact("cluster")
         request += struct.pack(">ib", 1, 0)
         refusal = struct.pack(">hbib", REBOOTSTRAP_REQUIRED, 1, 0, 0)
         self.start()
-        self.assertEqual(self.forward(request, refusal), (request, refusal))
+        self.assert_only_renumbered(request, refusal)
         self.start(TENANT)
         self.assertEqual(self.connect(request).receive()[4:], refusal)
 
@@ -157,7 +163,9 @@ class FakeUpstream(unittest.TestCase):
 
     def test_a_broker_that_does_not_respond_is_disconnected(self) -> None:
         self.start({"muir.proxy.upstream.response.timeout.ms": 100})
-        self.assertIsNone(self.connect(heartbeat()).receive())
+        client = self.connect(heartbeat())
+        self.broker.accept()
+        self.assertIsNone(client.receive())
         self.assert_logged("did not respond in time")
 
     def test_the_last_response_arrives_before_the_broker_closes_the_client(self) -> None:
@@ -228,7 +236,7 @@ class FakeUpstream(unittest.TestCase):
         self.start()
         old, new = FakeBroker(self), FakeBroker(self)
         client = self.connect(heartbeat(), self.proxy.broker_address(HIGH_ID))
-        self.assertEqual(Cursor(self.broker.accept().respond(metadata_body({HIGH_ID: old.port}))).take("h"), METADATA)
+        self.broker.accept({HIGH_ID: old.port})
         old.accept().respond(bytes(8))
         self.assertIsNotNone(client.receive())
         self.forward(metadata_request(), metadata_body({HIGH_ID: new.port}))
@@ -242,8 +250,87 @@ class FakeUpstream(unittest.TestCase):
         self.forward(metadata_request(), metadata_body({2: old.port}))
         old.listener.shutdown(socket.SHUT_RDWR)
         self.connect(heartbeat(), self.proxy.broker_address(2))
-        self.broker.accept().respond(metadata_body({2: new.port}))
+        self.broker.accept({2: new.port})
         self.assertEqual(new.accept().receive(), heartbeat())
+
+    def test_a_retired_broker_is_not_tried_again(self) -> None:
+        self.start()
+        kept, retired = FakeBroker(self), FakeBroker(self)
+        client = self.connect(metadata_request())
+        upstream = self.broker.accept({1: kept.port, 2: retired.port})
+        upstream.respond(metadata_body({1: kept.port}))
+        client.receive()
+        for broker in self.broker, kept:
+            broker.listener.shutdown(socket.SHUT_RDWR)
+        for address in self.proxy.address, self.proxy.broker_address(2):
+            self.assertIsNone(self.connect(heartbeat(), address).receive())
+        self.assertFalse(retired.has_caller())
+
+    def test_another_cluster_gets_no_request_at_any_address(self) -> None:
+        self.start()
+        reused = FakeBroker(self)
+        self.connect(heartbeat())
+        self.broker.accept({1: reused.port}, "ours").receive()
+        for cluster_id in "theirs", None:
+            client = self.connect(heartbeat(), self.proxy.broker_address(1))
+            self.assertIsNone(reused.accept({1: reused.port}, cluster_id).receive())
+            if cluster_id:  # The proxy looks for a new address of the broker.
+                self.assertIsNone(self.broker.accept({1: self.broker.port}, cluster_id).receive())
+                reused.accept({}, cluster_id)
+            else:
+                for broker in self.broker, reused:
+                    broker.listener.shutdown(socket.SHUT_RDWR)
+            self.assertIsNone(client.receive())
+        self.assert_logged("does not belong to the cluster ours")
+
+    def test_new_bootstrap_servers_may_be_another_cluster(self) -> None:
+        self.start()
+        other = FakeBroker(self)
+        for broker, cluster_id in (self.broker, "first"), (other, "second"):
+            self.proxy.reload(self.proxy.settings | {"muir.proxy.upstream.bootstrap.servers": f"127.0.0.1:{broker.port}"})
+            self.connect(heartbeat())
+            self.assertEqual(broker.accept({1: broker.port}, cluster_id).receive(), heartbeat())
+
+    def test_clients_with_their_own_login_may_be_other_tenants_but_reach_no_other_cluster(self) -> None:
+        self.start(PASSTHROUGH)
+        first = FakeBroker(self)
+        for broker, ports, cluster_id, passes in ((self.broker, {1: first.port}, "acme", True), (first, {1: first.port}, "zenith", True),
+                                                  (first, {2: first.port}, "theirs", False)):
+            client = self.connect(request_frame("SaslAuthenticate", 0), self.proxy.broker_address(1) if broker is first else None)
+            upstream = broker.accept_raw()
+            upstream.respond(struct.pack(">hhi", 0, -1, 0))
+            self.assertIsNotNone(client.receive())
+            client.send(heartbeat())
+            upstream.respond(metadata_body(ports, cluster_id=cluster_id))
+            self.assertEqual(upstream.receive(), heartbeat() if passes else None)
+
+    def test_a_client_has_no_upstream_connection_before_its_login(self) -> None:
+        self.start({"listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT", "sasl.enabled.mechanisms": "SCRAM-SHA-256",
+                    "muir.proxy.scram.shop": "SCRAM-SHA-256=[name=shop,password=right]", "connection.failed.authentication.delay.ms": 0})
+
+        def told(client: RawConnection) -> bytes:
+            response: bytes = client.receive()[4:]
+            return response
+
+        def versions(fetch: int) -> bytes:
+            return versions_body(0, {FETCH: (0, fetch), SASL_HANDSHAKE: (0, 1), SASL_AUTHENTICATE: (0, 2)})
+
+        first = self.connect(api_versions_request())
+        self.broker.accept({1: self.broker.port}).respond(versions(11))
+        self.assertEqual(told(first), versions(11))
+        for address in self.proxy.address, self.proxy.broker_address(1), self.proxy.broker_address(2):
+            client = self.connect(api_versions_request(), address)
+            self.assertEqual(told(client), versions(11))
+            self.assertNotEqual(log_in(client, "SCRAM-SHA-256", "shop", "wrong")[0], 0)
+        client = self.connect(request_frame("ApiVersions", 0, 1, "the-shop"))
+        self.assertEqual(told(client), versions(11))
+        self.assertEqual(log_in(client, "SCRAM-SHA-256", "shop", "right")[0], 0)
+        self.assertFalse(self.broker.has_caller())
+        client.send(heartbeat())
+        upgraded = self.broker.accept()
+        self.assertIn(b"the-shop", upgraded.respond(versions(12)))
+        self.assertEqual(upgraded.receive(), heartbeat())
+        self.assertEqual(told(self.connect(api_versions_request())), versions(12))
 
     def test_a_lookup_at_another_broker_has_its_own_connection(self) -> None:
         self.start(TENANT)
@@ -283,10 +370,9 @@ class FakeUpstream(unittest.TestCase):
         self.assertEqual(upstream.receive(), request)
 
     def test_the_last_raw_token_of_kerberos_has_no_response(self) -> None:
-        self.start({"listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT", "muir.proxy.credentials": "passthrough",
-                    "muir.proxy.upstream.security.protocol": "SASL_PLAINTEXT"})
+        self.start(PASSTHROUGH)
         client = self.connect(request_frame("SaslHandshake", 0, mechanism="GSSAPI"))
-        upstream = self.broker.accept()
+        upstream = self.broker.accept_raw()
         self.assertEqual(Cursor(upstream.respond(bytes(6))).take("hh"), (SASL_HANDSHAKE, 1))
         client.receive()
         for token, challenge in ((b"ticket", b"proof"), (b"", b"layers"), (b"choice", b"")):
@@ -296,6 +382,7 @@ class FakeUpstream(unittest.TestCase):
             if challenge:
                 self.assertEqual(client.receive(), challenge)
         client.send(heartbeat())
+        upstream.respond(metadata_body({}))
         upstream.respond(bytes(8))
         self.assertEqual(client.receive()[4:], bytes(8))
 
@@ -311,10 +398,11 @@ class FakeUpstream(unittest.TestCase):
         client = self.enterContext(RawConnection(self.proxy.address, SECONDS_MAX))
         client.send_raw(b"PROXY TCP4 192.0.2.7 127.0.0.1 5000 9092\r\n")
         client.send(heartbeat())
-        upstream = self.broker.accept()
+        upstream = self.broker.accept_raw()
         header = upstream.socket.recv(28, socket.MSG_WAITALL)
         self.assertEqual((header[:12], header[16:20], header[24:26]),
                          (b"\r\n\r\n\0\r\nQUIT\n", socket.inet_aton("192.0.2.7"), struct.pack(">H", 5000)))
+        upstream.respond(metadata_body({}))
         self.assertEqual(upstream.receive(), heartbeat())
 
 

@@ -14,6 +14,7 @@ import urllib.request
 from typing import Any
 
 from harness.cluster.link_side import Side
+from harness.fake_broker import TENANT, Accepted, FakeBroker, metadata_body, versions_body
 from harness.free_ports import free_ports
 from harness.polling import SECONDS_MAX, eventually
 from harness.proxy_process import Proxy, ProxyRefusal, Settings
@@ -22,7 +23,6 @@ from harness.record_batch import record_batch
 from harness.schema_client import Client, call_once, errors_in, request_frame
 from harness.schema_messages import APIS, Codec
 from proxy.fake_link import FakeLink
-from proxy.fake_broker import TENANT, Accepted, FakeBroker, metadata_body, versions_body
 from proxy.proxy_requests import metadata
 
 HEARTBEAT = request_frame("Heartbeat", 0)
@@ -205,6 +205,18 @@ class Hold(SwitchCase):
         self.link.enter("promoted")
         self.assertEqual([end.receive() for end in (*idle, *hanging, *acknowledged)], [None] * 6)
         self.assertTrue(new.receive())
+
+    def test_clients_return_to_a_cluster_that_was_rebuilt_with_another_id(self) -> None:
+        back = self.enterContext(contextlib.closing(FakeLink()))
+        back.order |= {"phase": "promoted", "generation": 1}
+        self.start(self.keys | {"muir.proxy.link.upstream.bootstrap.servers": back.address})
+        self.connect().send(HEARTBEAT)
+        self.assertEqual(self.source.accept({1: self.source.port}, "lost").receive(), HEARTBEAT)
+        self.link.enter("promoted")
+        self.link.set("reversed")
+        back.confirmation()
+        self.connect().send(HEARTBEAT)
+        self.assertEqual(self.source.accept({1: self.source.port}, "rebuilt").receive(), HEARTBEAT)
 
     def test_problems_and_old_clients_are_reported(self) -> None:
         self.start(self.keys)

@@ -155,6 +155,16 @@ ConfigResult<> ListenerTls::read(const Endpoint& listener, const BrokerConfig& c
   return {};
 }
 
+ListenerTls ListenerTls::with_revocations(const std::string& listener, const BrokerConfig& config) const {
+  ListenerTls tls = *this;
+  const auto lists = KeysOf{config, listener}.optional(kRevocationListKey);
+  if (!lists || !served_.contains(listener)) return tls;
+  Served& served = tls.served_.at(listener);
+  if (const auto read = read_listener_trust(served.context->settings(), lists))
+    served.trust = std::make_shared<const ListenerTrust>(ListenerTrust{served.trust->anchors, read->revocations});
+  return tls;
+}
+
 ListenerTls ListenerTls::with_context_of(const std::string& listener, const ListenerTls& other) const {
   ListenerTls tls = *this;
   tls.served_.erase(listener);

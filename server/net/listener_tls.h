@@ -50,6 +50,9 @@ class ListenerTls {
   ConfigResult<ListenerTls> with_reloaded(std::string_view listener, const BrokerConfig& config,
                                           const Clock& clock) const;
 
+  // Returns a copy in which the listener keeps its stores, and has its current revocation lists if they can be read.
+  ListenerTls with_revocations(const std::string& listener, const BrokerConfig& config) const;
+
   // Returns a copy in which the listener has the context that it has in `other`, or none.
   ListenerTls with_context_of(const std::string& listener, const ListenerTls& other) const;
 

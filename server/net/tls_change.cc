@@ -48,7 +48,12 @@ TlsChange::TlsChange(const BrokerConfig& config, const CurrentTls& current, cons
   for (const Endpoint& listener : config.listeners)
     if (listeners_.of(listener.listener_name)) names.insert(listener.listener_name);
   for (const auto& [name, stores] : current.clients()) names.insert(name);
-  for (const std::string& name : names) add(name, config, current, clock, occasion);
+  for (const std::string& name : names) {
+    const std::size_t refused = refusals_.size();
+    add(name, config, current, clock, occasion);
+    // A store that cannot be used must not keep a revoked certificate valid.
+    if (refusals_.size() > refused) listeners_ = listeners_.with_revocations(name, config);
+  }
 }
 
 void TlsChange::add(const std::string& listener, const BrokerConfig& config, const CurrentTls& current,
@@ -77,7 +82,7 @@ void TlsChange::add(const std::string& listener, const BrokerConfig& config, con
 }
 
 void TlsChange::apply(CurrentTls& current) const {
-  if (replaced_.empty()) return;
+  if (replaced_.empty() && refusals_.empty()) return;
   current.set(listeners_);
   for (const auto& [stores, version] : clients_) stores->set(version);
 }

@@ -8,6 +8,7 @@
 #include "wire/codec/visit_entities.h"
 #include "wire/schema/api_key.h"
 #include "wire/schema/fetch_response.h"
+#include "wire/schema/metadata_response.h"
 #include "wire/schema/produce_response.h"
 
 namespace muir::server {
@@ -26,7 +27,7 @@ bool has_host(const wire::StructTable& table, std::int16_t version) {
 // In every schema the id of a node comes before its host, and the port after it.
 class AddressRewrite final : public wire::EntityVisitor {
  public:
-  AddressRewrite(std::int16_t version, const BrokerAddresses& addresses, UpstreamCluster* cluster)
+  AddressRewrite(std::int16_t version, const BrokerAddresses& addresses, RemoteCluster* cluster)
       : version_(version), addresses_(addresses), cluster_(cluster) {}
 
   void text(const Entity& entity, std::string_view& value) override {
@@ -64,7 +65,7 @@ class AddressRewrite final : public wire::EntityVisitor {
 
   const std::int16_t version_;
   const BrokerAddresses& addresses_;
-  UpstreamCluster* const cluster_;  // Null if the addresses are not those of brokers.
+  RemoteCluster* const cluster_;  // Null if the addresses are not those of brokers.
   NodeId node_ = kNoNode;
   std::string_view upstream_host_;
   std::uint16_t port_ = 0;  // 0: the node has no address in the proxy.
@@ -86,10 +87,12 @@ bool can_have_addresses(const wire::MessageTable& table, std::int16_t version) {
 }
 
 RewrittenAddresses rewrite_addresses(const wire::MessageTable& table, std::int16_t version, void* response,
-                                     const BrokerAddresses& addresses, UpstreamCluster& cluster) {
+                                     const BrokerAddresses& addresses, RemoteCluster& cluster) {
   if (has_no_endpoints(table, response) || !can_have_addresses(table, version)) return {};
   // A node that is broker and controller has the same id in both roles, and DescribeQuorum has the controller's port.
   const bool is_of_controllers = table.api_key == static_cast<std::int16_t>(wire::ApiKey::DESCRIBE_QUORUM);
+  if (&table == &wire::MetadataResponse::table())
+    cluster.remove_retired_brokers(*static_cast<const wire::MetadataResponse*>(response));
   AddressRewrite rewrite(version, addresses, is_of_controllers ? nullptr : &cluster);
   wire::visit_entities(table, version, response, rewrite);
   return std::move(rewrite.outcome);

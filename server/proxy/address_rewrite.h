@@ -6,7 +6,7 @@
 #include <string>
 
 #include "server/proxy/broker_addresses.h"
-#include "server/proxy/upstream_cluster.h"
+#include "server/transport/remote_cluster.h"
 #include "wire/codec/table.h"
 
 namespace muir::server {
@@ -25,6 +25,6 @@ struct RewrittenAddresses {
 // by the kinds of the fields, so it covers every message.  A node without an address in the proxy is removed; a
 // coordinator is then reported as not available.
 RewrittenAddresses rewrite_addresses(const wire::MessageTable& table, std::int16_t version, void* response,
-                                     const BrokerAddresses& addresses, UpstreamCluster& cluster);
+                                     const BrokerAddresses& addresses, RemoteCluster& cluster);
 
 }  // namespace muir::server

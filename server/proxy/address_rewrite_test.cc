@@ -52,7 +52,7 @@ struct Rewritten {
 
 Rewritten rewrite_sample(const wire::MessageTable& table, std::int16_t version, std::string_view listed) {
   const BrokerAddresses addresses{BrokerAddresses::Routing::port, "proxy", 9000, 9000, 9001, *NodeIds::parse(listed)};
-  UpstreamCluster cluster({});
+  RemoteCluster cluster({.bootstrap_servers = {{"bootstrap", 1}}});
   wire::AnyMessage response(table);
   add_elements(*table.body, version, response.get());
   Addresses before;

@@ -67,19 +67,15 @@ void hide_cluster(Response& response) {
   response.finalized_features_epoch = std::min<std::int64_t>(response.finalized_features_epoch, 0);
 }
 
-Task<Result<EncodedResponse>> forward(RequestContext& ctx, ProxiedClient& client, Request& request) {
+Task<Result<EncodedResponse>> respond_with(RequestContext& ctx, ProxiedClient& client, ByteView body,
+                                           UpstreamConnection* upstream) {
   Session& session = ctx.session();
-  if (session.tenancy != nullptr) drop_unknown_tags(Request::table(), &request);
-  const auto upstream = co_await client.upstream(ctx.api_key);
-  if (!upstream) co_return upstream.error();
-  const auto write_body = [&ctx, &request](wire::Writer& writer) { return encode(writer, ctx.api_version, request); };
-  const auto received = co_await (*upstream)->exchange(ctx.api_key, ctx.api_version, ctx.client_id, write_body);
-  if (!received) co_return client.fail(received.error());
   Response response;
-  if (const auto decoded = decode_response(ctx, received->body, response); !decoded)
+  if (const auto decoded = decode_response(ctx, body, response); !decoded)
     co_return client.fail(node_error(NodeErrc::malformed_response, "ApiVersions: " + decoded.error().message()));
   const bool has_succeeded = response.error_code == ErrorCode::NONE;
-  if (has_succeeded) (*upstream)->learn_versions(response);
+  if (has_succeeded && upstream != nullptr) upstream->learn_versions(response);
+  if (upstream == nullptr) response.throttle_time_ms = 0;  // It was meant for another client.
   limit_versions(response, apis_of(ctx.services(), session),
                  has_succeeded && !client.route()->settings.passes_credentials);
   if (session.tenancy != nullptr) hide_cluster(response);
@@ -89,6 +85,24 @@ Task<Result<EncodedResponse>> forward(RequestContext& ctx, ProxiedClient& client
     response.throttle_time_ms = std::max(response.throttle_time_ms, throttle_time_ms);
   }
   co_return encode_response(ctx, response);
+}
+
+Task<Result<EncodedResponse>> forward(RequestContext& ctx, ProxiedClient& client, Request& request) {
+  if (ctx.session().sasl != nullptr && !ctx.session().is_authenticated) {
+    const ProxiedClient::VersionsRequest postponed{ctx.api_version, std::string(ctx.client_id),
+                                                   std::string(request.client_software_name),
+                                                   std::string(request.client_software_version)};
+    const auto known = co_await client.versions_before_login(postponed);
+    if (!known) co_return known.error();
+    co_return co_await respond_with(ctx, client, *known, nullptr);
+  }
+  if (ctx.session().tenancy != nullptr) drop_unknown_tags(Request::table(), &request);
+  const auto upstream = co_await client.upstream(ctx.api_key);
+  if (!upstream) co_return upstream.error();
+  const auto write_body = [&ctx, &request](wire::Writer& writer) { return encode(writer, ctx.api_version, request); };
+  const auto received = co_await (*upstream)->exchange(ctx.api_key, ctx.api_version, ctx.client_id, write_body);
+  if (!received) co_return client.fail(received.error());
+  co_return co_await respond_with(ctx, client, received->body, *upstream);
 }
 
 Task<Result<EncodedResponse>> serve_versions(RequestContext& ctx, ProxiedClient& client, ByteView body) {

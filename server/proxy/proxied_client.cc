@@ -1,8 +1,10 @@
 #include "server/proxy/proxied_client.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "auth/sasl/scram_message.h"
+#include "server/proxy/known_versions.h"
 #include "server/proxy/proxy_services.h"
 #include "server/request/old_clients.h"
 #include "server/request/tenant_field.h"
@@ -12,6 +14,8 @@
 #include "server/tenancy/tenant/tenant.h"
 #include "server/transport/errc.h"
 #include "wire/base/backoff.h"
+#include "wire/codec/reader.h"
+#include "wire/schema/api_versions_request.h"
 
 namespace muir::server {
 namespace {
@@ -99,11 +103,11 @@ bool ProxiedClient::survives_turn() const {
          !silent_write_at_ && own_dials_.empty() && !route_->settings.passes_credentials;
 }
 
-// A client that has sent nothing to the old cluster keeps its connection.
+// A client that knows nothing of the old cluster keeps its connection.
 void ProxiedClient::turn() {
   ++turns_;
   route_ = newest_route(services_, session_, gate_);
-  if (!has_dialed_) return;
+  if (!has_dialed_ && !unsent_versions_) return;
   if (survives_turn()) {
     connection_->on_end = {};
     connection_->close();  // A request that has begun may still refer to it.
@@ -265,12 +269,15 @@ Task<NodeResult<>> ProxiedClient::connect() {
 // connection.
 Task<NodeResult<>> ProxiedClient::check_broker() {
   const RoutePtr route = route_;
-  UpstreamCluster& cluster = *route->cluster;
-  if (!cluster.address_of(*node_)) {
-    const auto looked_up = co_await UpstreamDial::look_up(*route, *connection_);
-    if (!looked_up) co_return looked_up.error();
+  RemoteCluster& cluster = *route->cluster;
+  // Another broker may have reported an outdated list, in which this one is missing.
+  const bool is_unlisted = node_ != kNoNode && !cluster.address_of(*node_);
+  if (is_unlisted || (route->settings.passes_credentials && !moves_seen_)) {
+    const auto identified = co_await dial_.identify(*route, *connection_);
+    if (!identified) co_return identified.error();
   }
   moves_seen_ = cluster.moves();
+  if (node_ == kNoNode) co_return NodeResult<>();
   const auto address = cluster.address_of(*node_);
   if (address ? *address == connection_->address() : route->is_linked) co_return NodeResult<>();
   co_return must_reconnect("the broker is not at " + connection_->address().to_string());
@@ -290,10 +297,65 @@ Task<Result<UpstreamConnection*>> ProxiedClient::upstream(wire::ApiKey api) {
     const RoutePtr route = route_;
     ready = co_await dial_.log_in(*route, *connection_);
   }
-  if (ready && node_ != kNoNode && moves_seen_ != route_->cluster->moves() && !is_part_of_login(api))
-    ready = co_await check_broker();
+  const bool is_unchecked = node_ == kNoNode ? !moves_seen_ : moves_seen_ != route_->cluster->moves();
+  if (ready && is_unchecked && !is_part_of_login(api)) ready = co_await check_broker();
+  if (ready && unsent_versions_ && session_.is_authenticated) {
+    const auto request = std::move(unsent_versions_);
+    const auto sent = co_await ask_for_versions(*request);
+    if (!sent) ready = sent.error();
+  }
   if (!ready) co_return fail(ready.error());
   co_return connection_.get();
+}
+
+// A bootstrap address may lead to brokers of different releases, so the versions are those of a certain broker.
+NodeAddress ProxiedClient::choose_broker() {
+  RemoteCluster& cluster = *route_->cluster;
+  if (auto own = cluster.address_of(node_.value_or(kNoNode))) return std::move(*own);
+  const auto brokers = cluster.brokers();
+  const auto candidates = cluster.candidates(services_.clock.now());
+  const auto found =
+      std::ranges::find_first_of(candidates, brokers, {}, {}, [](const auto& one) { return one.second; });
+  const NodeAddress& chosen = found == candidates.end() ? candidates.front() : *found;
+  cluster.end_turn(chosen);
+  dial_.prefer(chosen);
+  return chosen;
+}
+
+Task<NodeResult<OwnedBytes>> ProxiedClient::ask_for_versions(VersionsRequest request) {
+  const RoutePtr route = route_;
+  const auto connection = connection_;
+  const wire::ApiVersionsRequest message{.client_software_name = request.software_name,
+                                         .client_software_version = request.software_version};
+  const UpstreamConnection::Encode write = [&](wire::Writer& writer) {
+    return encode(writer, request.version, message);
+  };
+  const auto received =
+      co_await connection->exchange(wire::ApiKey::API_VERSIONS, request.version, request.client_id, write);
+  if (!received) co_return received.error();
+  const auto error = static_cast<wire::ErrorCode>(wire::Reader(received->body).read_int16());
+  if (error == wire::ErrorCode::NONE || error == wire::ErrorCode::UNSUPPORTED_VERSION)
+    route->versions->keep(connection->address(), request.version, received->body, services_.clock.now());
+  co_return OwnedBytes(received->body.begin(), received->body.end());
+}
+
+Task<Result<OwnedBytes>> ProxiedClient::versions_before_login(VersionsRequest request) {
+  const std::string own_name(UpstreamConnection::kOwnClientId);
+  const VersionsRequest own{request.version, own_name, own_name, "1"};
+  const NodeAddress broker = connection_ ? connection_->address() : choose_broker();
+  const Instant now = services_.clock.now();
+  auto known = route_->versions->find(broker, own.version, now);
+  if (!known && route_->cluster->has_just_failed(broker, now))
+    co_return fail(must_reconnect("the last attempt to use " + broker.to_string() + " has just failed"));
+  if (!known) {
+    const auto connected = co_await upstream(wire::ApiKey::API_VERSIONS);
+    if (!connected) co_return connected.error();
+    auto asked = co_await ask_for_versions(own);
+    if (!asked) co_return fail(asked.error());
+    known = std::move(*asked);
+  }
+  unsent_versions_ = std::make_unique<VersionsRequest>(std::move(request));
+  co_return std::move(*known);
 }
 
 Task<Result<UpstreamResponse>> ProxiedClient::exchange(NodeId node, wire::ApiKey api, std::int16_t version,

@@ -35,6 +35,18 @@ class ProxiedClient final : public ProxySession, private SwitchGate::GateClient 
   // must connect again, for example because its broker has moved.  One call at a time.
   Task<Result<UpstreamConnection*>> upstream(wire::ApiKey api);
 
+  // An ApiVersions request, as far as a broker uses it.
+  struct VersionsRequest {
+    std::int16_t version = 0;
+    std::string client_id;
+    std::string software_name;
+    std::string software_version;
+  };
+
+  // Returns the body of the response for a client that the proxy has yet to log in, if possible without a connection.
+  // The broker gets the request after the login, so that it learns the client's software.
+  Task<Result<OwnedBytes>> versions_before_login(VersionsRequest request);
+
   // Sends a request of the proxy itself, after upstream() has succeeded.  For kNoNode and the client's own broker it
   // uses the client's connection, and for another `node` a new one.  Fails with
   // wire::Errc::unsupported_version, and does not send the request, if the broker lacks the version.
@@ -82,6 +94,8 @@ class ProxiedClient final : public ProxySession, private SwitchGate::GateClient 
   Task<NodeResult<>> wait_for_tenant();
   Task<NodeResult<>> connect();
   Task<NodeResult<>> check_broker();
+  NodeAddress choose_broker();
+  Task<NodeResult<OwnedBytes>> ask_for_versions(VersionsRequest request);
   void upstream_ended(const NodeError& why, bool was_idle);
 
   Services& services_;
@@ -93,10 +107,11 @@ class ProxiedClient final : public ProxySession, private SwitchGate::GateClient 
   UpstreamDial dial_;
   std::vector<UpstreamDial*> own_dials_;  // One for each exchange() with another broker that is in progress.
   std::shared_ptr<UpstreamConnection> connection_;
-  std::optional<std::uint64_t> moves_seen_;  // UpstreamCluster::moves() when the broker's address was last checked.
+  std::optional<std::uint64_t> moves_seen_;  // RemoteCluster::moves() when the broker's address was last checked.
   bool has_ended_ = false;                   // One side has closed, or a failure was logged.
   bool is_client_closed_ = false;
   WithheldPartitions withheld_partitions_;
+  std::unique_ptr<VersionsRequest> unsent_versions_;
 
   bool has_dialed_ = false;  // Since the last turn that it has survived.
   bool is_librdkafka_ = false;

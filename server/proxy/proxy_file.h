@@ -23,6 +23,9 @@ class ProxyFile {
   // would not apply.  `before` are the settings in force, or null.
   ConfigResult<ProxySettings> load(const ProxySettings* before) const;
 
+  // Returns null if the file cannot be read or parsed.
+  const ConfigMap* keys() const { return given_ ? &given_->keys : nullptr; }
+
  private:
   bool has_variables() const;
   ConfigResult<> review(const ProxySettings& settings) const;

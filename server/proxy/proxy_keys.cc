@@ -109,7 +109,8 @@ bool can_be_reloaded(std::string_view key) {
   if (key.starts_with(kProxyProtocol) || key == "muir.proxy.queued.response.max.bytes") return false;
   return !is_used_by_proxy(key) ||
          begins_with_any(key, {kProxy, "muir.tenant.", "advertised.listeners", "ssl.", "sasl.", "listener.name.",
-                               "max.connection", "connections.max.reauth.ms", "config.providers"});
+                               "max.connection", "connections.max.reauth.ms", "config.providers", "super.users",
+                               "allow.everyone.if.no.acl.found", "muir.ssl.crl.location"});
 }
 
 }  // namespace

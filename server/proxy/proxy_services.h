@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <map>
 #include <memory>
 #include <string>
@@ -12,22 +13,24 @@
 #include "server/proxy/route_settings.h"
 #include "server/proxy/switch_gate.h"
 #include "server/proxy/tenant_gate.h"
-#include "server/proxy/upstream_cluster.h"
 #include "server/request/api_table.h"
 #include "server/runtime/service_groups.h"
 #include "server/runtime/shard.h"
 #include "server/transport/node_dialer.h"
+#include "server/transport/remote_cluster.h"
 
 namespace muir::server {
 
 class ClusterMemory;
+class KnownVersions;
 
 // The way from one listener to its upstream cluster.  A reload creates a new one, which has the same cluster unless the
 // bootstrap servers have changed.  Used from every shard.
 struct Route {
   RouteSettings settings;
-  std::shared_ptr<UpstreamCluster> cluster;
-  std::shared_ptr<ClusterMemory> memory;             // Authorization keeps facts about the cluster in it.
+  std::shared_ptr<RemoteCluster> cluster;
+  std::shared_ptr<ClusterMemory> memory;  // Authorization keeps facts about the cluster in it.
+  std::shared_ptr<KnownVersions> versions;
   std::vector<std::unique_ptr<NodeDialer>> dialers;  // By shard.  They outlive their connections.
 
   bool is_linked = false;  // Clients may still know the brokers and the id of another cluster.
@@ -64,6 +67,7 @@ struct ProxyServices {
   const ApiTable& broker_apis;  // A broker's handlers log in the clients.
   std::vector<std::unique_ptr<OfShard>> shards;
   ListenerLinkStatuses links{};
+  std::atomic<bool> has_reached_upstream{false};  // The UpstreamWatch sets it once.
 };
 
 }  // namespace muir::server

@@ -69,9 +69,10 @@ ConfigResult<> read_bootstrap_servers(const KeyValues& values, RouteSettings& ro
 }
 
 ConfigResult<> read_security(const ConfigMap& keys, const KeyValues& values, RouteSettings& route) {
-  ConfigMap client;
+  ConfigMap& client = route.security_keys;
   for (const auto& [key, value] : keys)
-    if (key.starts_with(kUpstream)) client[key.substr(kUpstream.size())] = value;
+    if (key.starts_with("upstream.ssl.") || key.starts_with("upstream.sasl.") || key == "upstream.security.protocol")
+      client[key.substr(kUpstream.size())] = value;
   const SecurityProtocol protocol = *parse_security_protocol(values.text("upstream.security.protocol"));
   route.security = read_client_tls(client, speaks_tls(protocol));
   route.passes_credentials = values.text("credentials") == "passthrough";

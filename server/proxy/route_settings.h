@@ -27,7 +27,8 @@ struct RouteSettings {
   BrokerAddresses addresses;
 
   std::vector<NodeAddress> bootstrap_servers;
-  NodeSecuritySettings security;     // Without a login: the proxy logs in on the established connection.
+  ConfigMap security_keys;           // The keys from which the next two members are read.
+  NodeSecuritySettings security;     // Without the login.
   std::optional<ClientLogin> login;  // The proxy's own.
   bool passes_credentials = false;   // The client logs in at the broker.
   bool writes_proxy_header = false;

@@ -70,25 +70,31 @@ Task<UpstreamDial::Connected> UpstreamDial::connect_to(const RoutePtr& route, No
   if (route->settings.writes_proxy_header) client = PeerAddress{session_.client_host, session_.client_port};
   NodeDialer& dialer = *route->dialers[Shard::current()->id().value];
   auto transport = co_await dialer.dial(address, attempt_, client);
-  if (!transport) route->cluster->note_unreachable(address, services_.clock.now());
   if (attempt_.is_cancelled()) co_return node_error(NodeErrc::closed_by_us, "the client has left");
   if (!transport) {
+    route->cluster->note(address, transport.error(), services_.clock.now());
     UpstreamMeter(*route, address).count_failure(transport.error().code);
     co_return transport.error();
   }
   auto connection =
       UpstreamConnection::open(route, services_.get<ProxyServices>().of_this_shard(), std::move(*transport), address);
   last_ = connection;
-  const auto logged_in = co_await log_in(*route, *connection);
-  if (logged_in) co_return std::move(connection);
+  auto ready = co_await log_in(*route, *connection);
+  if (!ready) route->cluster->note(address, ready, services_.clock.now());
+  if (ready && !passes_credentials_) ready = co_await identify(*route, *connection);
+  if (ready) co_return std::move(connection);
   connection->close();
-  co_return logged_in.error();
+  co_return ready.error();
 }
 
 // A wrong password is not tried on every broker.
 Task<UpstreamDial::Connected> UpstreamDial::connect_to_any(const RoutePtr& route) {
   Connected connected = node_error(NodeErrc::unreachable, "there is no broker to connect to");
-  const std::vector<NodeAddress> candidates = route->cluster->candidates(services_.clock.now());
+  std::vector<NodeAddress> candidates = route->cluster->candidates(services_.clock.now());
+  if (const auto first = std::exchange(preferred_, std::nullopt)) {
+    std::erase(candidates, *first);
+    candidates.insert(candidates.begin(), *first);
+  }
   for (const NodeAddress& address : candidates) {
     connected = co_await connect_to(route, address);
     if (connected || attempt_.is_cancelled() || connected.error().code == NodeErrc::login_failed) break;
@@ -96,16 +102,16 @@ Task<UpstreamDial::Connected> UpstreamDial::connect_to_any(const RoutePtr& route
   co_return connected;
 }
 
-Task<NodeResult<>> UpstreamDial::look_up(const Route& route, UpstreamConnection& connection) {
-  wire::MetadataRequest request;
-  request.topics = std::vector<wire::MetadataRequest::MetadataRequestTopic>();
+Task<NodeResult<>> UpstreamDial::identify(const Route& route, UpstreamConnection& connection) {
+  const wire::MetadataRequest request;
   wire::MetadataResponse response;
   const MessagePair messages(request, response);
   const auto received = co_await connection.call(messages, kMetadataVersion);
-  if (!received) co_return received.error();
-  for (const auto& broker : response.brokers) route.cluster->learn(NodeId{broker.node_id}, broker.host, broker.port);
-  route.cluster->note_look_up(Shard::current()->clock().now());
-  co_return NodeResult<>();
+  // A broker closes the connection of a client that has not completed its login, which is no fault of the cluster.
+  if (!received && passes_credentials_) co_return received.error();
+  const NodeResult<> admitted = received ? route.cluster->admit(connection.address(), response) : received.error();
+  route.cluster->note(connection.address(), admitted, services_.clock.now());
+  co_return admitted;
 }
 
 Task<UpstreamDial::Connected> UpstreamDial::connect_after_look_up(const RoutePtr& route, NodeId node,
@@ -114,12 +120,10 @@ Task<UpstreamDial::Connected> UpstreamDial::connect_after_look_up(const RoutePtr
   if (!route->cluster->may_look_up(services_.clock.now())) co_return why;
   const auto any = co_await connect_to_any(route);
   if (!any) co_return unreachable ? why : any.error();
-  UpstreamConnection& connection = **any;
-  const auto looked_up = co_await look_up(*route, connection);
+  route->cluster->note_look_up(services_.clock.now());
   const auto address = route->cluster->address_of(node);
-  if (looked_up && address == connection.address()) co_return any;
-  connection.close();
-  if (!looked_up) co_return looked_up.error();
+  if (address == (*any)->address()) co_return any;
+  (*any)->close();
   if (!address || address == unreachable) co_return why;
   co_return co_await connect_to(route, *address);
 }
@@ -129,6 +133,7 @@ Task<UpstreamDial::Connected> UpstreamDial::connect(const RoutePtr& route, NodeI
   const bool can_look_up = !passes_credentials_;
   if (node == kNoNode || (!known && !can_look_up)) co_return co_await connect_to_any(route);
   Connected connected = node_error(NodeErrc::unreachable, fmt::format("the cluster has no broker {}", node.value));
+  if (known) preferred_.reset();
   if (known) connected = co_await connect_to(route, *known);
   if (connected || !can_look_up || attempt_.is_cancelled()) co_return connected;
   co_return co_await connect_after_look_up(route, node, known, connected.error());

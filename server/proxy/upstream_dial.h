@@ -9,7 +9,8 @@
 
 namespace muir::server {
 
-// Opens the upstream connection of one client: finds the broker, connects, and logs in as the proxy.
+// Opens the upstream connection of one client: finds the broker, connects, logs in as the proxy, and checks
+// the cluster id.
 // Owner: a ProxiedClient, on its shard.
 class UpstreamDial {
  public:
@@ -25,8 +26,12 @@ class UpstreamDial {
   // then a connection to any broker.  `route` outlives the call.
   Task<Connected> connect(const RoutePtr& route, NodeId node);
 
-  // Asks the broker for the addresses of all brokers, and tells them to the route's cluster.
-  static Task<NodeResult<>> look_up(const Route& route, UpstreamConnection& connection);
+  // Makes the next connection to any broker try this address first.
+  void prefer(NodeAddress address) { preferred_ = std::move(address); }
+
+  // Checks that the broker is of the route's cluster, and tells the cluster its brokers and the outcome.  connect()
+  // does this, unless the client has to log in first.
+  Task<NodeResult<>> identify(const Route& route, UpstreamConnection& connection);
 
   // Returns whether the proxy's login on the last connection is about to expire (KIP-368).
   bool needs_login() const { return next_login_ != Instant::max() && services_.clock.now() >= next_login_; }
@@ -46,6 +51,7 @@ class UpstreamDial {
   Services& services_;
   const Session& session_;
   const bool passes_credentials_;
+  std::optional<NodeAddress> preferred_;
   ConnectAttempt attempt_;
   std::weak_ptr<UpstreamConnection> last_;
   Instant next_login_ = Instant::max();

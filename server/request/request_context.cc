@@ -3,6 +3,7 @@
 #include "server/metadata/image/metadata_image.h"
 #include "server/metadata/publishing/metadata_cache.h"
 #include "server/metadata/state/system_topics.h"
+#include "server/request/current_authorizer.h"
 #include "server/request/services.h"
 #include "server/request/verdicts.h"
 #include "server/runtime/log.h"
@@ -56,7 +57,9 @@ bool is_for_brokers_only(Operation operation, const auth::Resource& resource) {
 
 bool RequestContext::may(auth::Operation operation, const auth::Resource& resource) const {
   const MetadataImage& image = *services_.metadata.image();
-  const std::uint64_t version = acls_in(image).version();
+  std::uint64_t version = acls_in(image).version();
+  // What another authorizer has allowed no longer counts.  No version of the ACLs reaches these bits.
+  if (services_.has<CurrentAuthorizer>()) version += services_.get<CurrentAuthorizer>().get().number << 48;
   auth::RecentlyAllowed& recently = session_.recently_allowed;
   const bool is_to_be_written = services_.audit.wants_allowed(session_.tenant);
   if (!is_to_be_written && recently.knows(version, operation, resource)) return true;
@@ -84,7 +87,9 @@ bool RequestContext::may_in(const MetadataImage& image, auth::Operation operatio
 }
 
 const auth::Authorizer& RequestContext::authorizer() const {
-  return session_.tenant == nullptr ? services_.authorizer : session_.tenant->authorizer();
+  if (session_.tenant != nullptr) return session_.tenant->authorizer();
+  return services_.has<CurrentAuthorizer>() ? services_.get<CurrentAuthorizer>().get().authorizer
+                                            : services_.authorizer;
 }
 
 const auth::AclIndex& RequestContext::acls_in(const MetadataImage& image) const {

@@ -9,7 +9,18 @@
 namespace muir::server {
 
 // The slots of ServiceGroups.  Exactly one type names each of them as its `kServiceSlot`.
-enum class ServiceSlot : std::uint8_t { tls, node, broker, tenants, telemetry, proxy, authorizer, http, count };
+enum class ServiceSlot : std::uint8_t {
+  tls,
+  node,
+  broker,
+  tenants,
+  telemetry,
+  proxy,
+  authorizer,
+  http,
+  current_authorizer,
+  count
+};
 
 // Passes groups of services through code on lower floors, which does not know their types.  Access needs the complete
 // type, so each user includes the group's header and the layer check sees the dependency.  Does not own the groups.

@@ -26,6 +26,7 @@ enum class Job : std::uint8_t {
   metadata_snapshot,
   oauth_token,
   proxy_tenant,
+  proxy_upstream,
   replication,
   revocation_list,
   schema_registry,

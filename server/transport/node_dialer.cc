@@ -8,6 +8,7 @@
 #include "server/transport/errc.h"
 #include "server/transport/node_login.h"
 #include "server/transport/proxy_header.h"
+#include "server/transport/remote_cluster.h"
 #include "wire/schema/api_versions_request.h"
 #include "wire/schema/api_versions_response.h"
 #include "wire/schema/metadata_request.h"
@@ -66,15 +67,12 @@ Result<> send_first(Transport& socket, OwnedBytes header) {
   return ok();
 }
 
-Task<NodeResult<>> expect_cluster(NodeConnection& connection, std::string_view cluster_id, milliseconds timeout) {
-  wire::MetadataRequest request;
-  request.topics.emplace();
+Task<NodeResult<>> expect_cluster(NodeConnection& connection, RemoteCluster& cluster, milliseconds timeout) {
+  const wire::MetadataRequest request;
   wire::MetadataResponse response;
   const auto received = co_await connection.exchange(MessagePair(request, response), timeout);
   if (!received) co_return received.error();
-  if (response.cluster_id == cluster_id) co_return NodeResult<>();
-  co_return node_error(NodeErrc::login_failed, fmt::format("{} does not belong to the cluster {}",
-                                                           connection.address().to_string(), cluster_id));
+  co_return cluster.admit(connection.address(), response);
 }
 
 }  // namespace
@@ -138,7 +136,7 @@ Task<NodeResult<>> NodeDialer::learn_versions(NodeConnection& connection, millis
   request.client_software_version = "1";
   wire::ApiVersionsResponse response;
   const MessagePair messages(request, response);
-  const std::int16_t version = settings_.foreign_cluster_id ? std::int16_t{0} : kApiVersionsVersion;
+  const std::int16_t version = settings_.remote ? std::int16_t{0} : kApiVersionsVersion;
   const auto received = co_await connection.exchange_in(version, messages, timeout);
   if (!received) co_return received.error();
   ApiVersionTable versions;
@@ -163,8 +161,8 @@ Task<NodeResult<>> NodeDialer::introduce(NodeConnection& connection, ConnectAtte
   } else if (done && security_->tls() != nullptr) {
     count_event(ChannelEvent::logins);
   }
-  const std::string cluster_id = settings_.foreign_cluster_id.value_or("");
-  if (done && !cluster_id.empty()) done = co_await expect_cluster(connection, cluster_id, timeout);
+  if (done && settings_.remote && !settings_.lacks_login)
+    done = co_await expect_cluster(connection, *settings_.remote, timeout);
   attempt.connection_ = nullptr;
   co_return done;
 }
@@ -207,7 +205,7 @@ Task<NodeResult<std::shared_ptr<NodeConnection>>> NodeDialer::connect(NodeAddres
   if (!transport) co_return transport.error();
   auto connection =
       std::make_shared<NodeConnection>(shard_, buffers_, std::move(*transport), address, settings_.client_id);
-  if (settings_.foreign_cluster_id) connection->limit_fetch_responses();
+  if (settings_.remote) connection->limit_fetch_responses();
   const auto introduced = co_await introduce(*connection, attempt);
   if (introduced) co_return std::move(connection);
   connection->close();

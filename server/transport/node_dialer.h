@@ -15,6 +15,8 @@
 
 namespace muir::server {
 
+class RemoteCluster;
+
 // An attempt to connect, for whoever may have to end it early.
 class ConnectAttempt {
  public:
@@ -44,9 +46,10 @@ class NodeDialer {
     // How long a node may be silent before its connection counts as lost (silence.h).  It shortens the other time-outs.
     // Zero: only those apply.
     std::chrono::milliseconds silence_max{0};
-    // Set for the source of a link, which may be as old as Kafka 2.1 and is not trusted.  Unless the id is empty, each
-    // connection checks it: a source can advertise any address, such as one of this cluster.
-    std::optional<std::string> foreign_cluster_id{};
+    // Set for another cluster, which may be as old as Kafka 2.1 and is not trusted.  It has to admit each connection,
+    // because a broker can advertise any address, and an address can pass to another cluster.
+    std::shared_ptr<RemoteCluster> remote{};
+    bool lacks_login = false;  // The brokers require a login that this dialer cannot make, so they tell it no id.
   };
 
   // Keys are derived on `pool`.  If it is null, that and the look-up of host names block the shard, which is right for

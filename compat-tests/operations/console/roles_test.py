@@ -135,6 +135,20 @@ class Roles(unittest.TestCase):
         eventually("the line is named", lambda: "line 6 has quotes" in self.node.broker.log.read_text())
         self.assertNotIn("hunter2", self.node.broker.log.read_text())
 
+    def test_an_invalid_line_does_not_keep_a_removed_user(self) -> None:
+        file = self.node.directory / "changing"
+        node = ConsoleNode({USERS_KEY: file_with(file, "root=secret\nada=secret\nbob=secret\ncat=secret\n")})
+        self.addCleanup(node.close)
+        node.start()
+
+        def status(user: str, password: str = "secret") -> int:
+            return int(DescribedClient(node.address, user, password).status("/metrics"))
+
+        file_with(file.with_suffix(".new"), "root=secret\nbob:wrong=secret\ncat=changed\nnew=secret\n")
+        file.with_suffix(".new").replace(file)
+        eventually("the new password applies", lambda: status("cat", "changed") == 200, pause=1)
+        self.assertEqual([status(user) for user in ("root", "bob", "ada", "new")], [200, 200, 401, 401])
+
     def test_a_wrong_file_stops_the_start(self) -> None:
         servers = f"bootstrap.servers={self.node.broker.address}\n"
         for key, text, cause in (

@@ -4,9 +4,7 @@
 
 import contextlib
 import pathlib
-import socket
 import ssl
-import struct
 import subprocess
 import tempfile
 import unittest
@@ -14,6 +12,7 @@ import urllib.request
 
 from harness.broker_process import Broker
 from harness.exposition import Metrics, scrape
+from harness.fake_broker import FakeBroker
 from harness.free_ports import free_ports
 from harness.polling import eventually
 from harness.proxy_process import Proxy, Settings
@@ -69,20 +68,18 @@ class ConnectionMetrics(unittest.TestCase):
             self.expect(UPSTREAM + name, 0)
 
     def test_a_proxy_tells_failures_apart(self) -> None:
-        server = self.enterContext(socket.create_server(("127.0.0.1", free_ports(1)[0])))
-        server.settimeout(60)
-        client = self.client_of_proxy(f"127.0.0.1:{server.getsockname()[1]}")
+        broker = FakeBroker(self)
+        client = self.client_of_proxy(f"127.0.0.1:{broker.port}")
         for reason, response in {"disconnected": b"", "invalid_response": b"\xff" * 4}.items():
-            frame = client.frame("ApiVersions", 0)
-            client.connection.socket.sendall(struct.pack(">i", len(frame)) + frame)
-            with server.accept()[0] as accepted:
+            client.connection.send(client.frame("ApiVersions", 0))
+            with broker.accept() as accepted:
+                accepted.receive()
                 self.expect(UPSTREAM + "requests_in_flight", 1)
-                accepted.recv(1000)
-                accepted.sendall(response)
+                accepted.send_raw(response)
             self.expect(UPSTREAM + "failures_total", 1, reason=reason)
             self.expect(UPSTREAM + "requests_in_flight", 0)
             client.close()
-        server.close()
+        broker.listener.close()
         client.call("ApiVersions", 0)
         self.expect(UPSTREAM + "failures_total", 1, reason="unreachable")
 

@@ -15,11 +15,13 @@ from harness import tiering
 from harness.broker_process import Broker, new_cluster_id
 from harness.cluster.cluster import BOTH_ROLES, Cluster
 from harness.commands import try_muir
-from harness.exposition import get
+from harness.exposition import get, scrape
+from harness.free_ports import free_ports
 from harness.freezing import freeze
 from harness.injection import Injection
 from harness.links import Linked
 from harness.polling import eventually
+from harness.proxy_process import Proxy, Settings
 from harness.record_batch import record_batch
 from harness.s3_mock import METHODS, S3Mock
 from harness.schema_client import Client, errors_in
@@ -132,6 +134,24 @@ class Play(TroubleCase):
         found = wait_for_troubles(broker, self.scenario.kinds, provoke)
         self.assertTrue(all(one["message"] for one in found.values()), found)
         return found
+
+    def start_proxy(self, upstream: Broker, settings: Settings | None = None) -> Proxy:
+        """Returns when the proxy is healthy."""
+        (self.proxy_port,) = free_ports(1)
+        proxy: Proxy = self.enterContext(Proxy(self.folder / "proxy", upstream.address, {
+            "muir.admin.listener": self.proxy_port, "muir.shards": 1, **(settings or {})}))
+        self.watched = upstream, lambda: None
+        self.wait_for_proxy(set())
+        return proxy
+
+    def wait_for_proxy(self, kinds: set[str]) -> None:
+        def are_listed() -> bool:
+            status, text = get(f"http://127.0.0.1:{self.proxy_port}/healthz")
+            counted = {one.labels["kind"] for one in scrape(self.proxy_port).samples if one.name == "muir_troubles" and one.value}
+            return bool(counted == kinds and status == (503 if kinds else 200) and all(f"trouble {kind}:" in text for kind in kinds))
+
+        eventually(f"the troubles of the proxy are {kinds}", are_listed, SECONDS_MAX, 1)
+        self.assertEqual(get(f"http://127.0.0.1:{self.proxy_port}/readyz")[0], 200)
 
     def absent(self, broker: Broker) -> contextlib.AbstractContextManager[None]:
         return frozen(broker) if self.hangs else stopped(broker)
@@ -402,7 +422,38 @@ def topic_of_schemas(play: Play) -> None:
     topic.configure({"cleanup.policy": "compact"})
 
 
+def upstream_broker(play: Play) -> None:
+    """A broker that hangs stays in the cluster's list.  After a clean stop, only the loss of the last one is a trouble."""
+    first, second = play.nodes(2)
+    proxy = play.start_proxy(first)
+    with play.absent(second), contextlib.nullcontext() if play.hangs else stopped(first):
+        play.wait_for_proxy(play.scenario.kinds)
+        proxy.wait_for_line(0, "Clients cannot use the upstream cluster")
+    play.wait_for_proxy(set())
+
+
+def unlisted_broker(play: Play) -> None:
+    (broker,) = play.nodes(1)
+    proxy = play.start_proxy(broker)
+    proxy.reload(proxy.settings | {"muir.proxy.node.ids": "5"})
+    play.wait_for_proxy(play.scenario.kinds)
+    proxy.reload(proxy.settings | {"muir.proxy.node.ids": "1"})
+    play.wait_for_proxy(set())
+
+
+def topic_of_owners(play: Play) -> None:
+    (broker,) = play.nodes(1)
+    play.start_proxy(broker, {"muir.tenants.listeners": "PLAINTEXT", "muir.tenant.acme.listeners": "PLAINTEXT",
+                              "muir.tenant.acme.secret": "a secret of acme's"})
+    with play.absent(broker):
+        play.wait_for_proxy(play.scenario.kinds)
+    play.wait_for_proxy(set())
+
+
 SCENARIOS = [
+    Scenario(upstream_broker, {"proxy-upstream"}),
+    Scenario(unlisted_broker, {"proxy-upstream"}, [FAILS]),
+    Scenario(topic_of_owners, {"proxy-tenant", "proxy-upstream"}),
     Scenario(follower_write, {"replication", "full-disk"}, [FAILS]),
     Scenario(leader_of_system_topics, {"tenants", "tiered-metadata", "transaction-markers", "usage-history"}),
     Scenario(advertised_host, {"tenant-address"}, [FAILS]),

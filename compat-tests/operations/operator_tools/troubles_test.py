@@ -99,7 +99,6 @@ class Commands(TroubleCase):
         page = (ROOT / "docs/operate/troubles.md").read_text()
         kinds = [one.labels["kind"] for one in samples if one.name == "muir_troubles"]
         self.assertEqual(re.findall(r"(?m)^\| `([a-z-]+)` \|", page), kinds)
-        kinds.remove("proxy-tenant")  # tenants/settings/offboarding_test.py has it.
         seen = {mode: {kind for one in SCENARIOS if mode in one.modes for kind in one.kinds} for mode in (FAILS, HANGS)}
         self.assertCountEqual(seen[FAILS], kinds)
         self.assertCountEqual([*seen[HANGS], *CANNOT_HANG], kinds)

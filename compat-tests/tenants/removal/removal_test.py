@@ -248,6 +248,23 @@ class Removal(unittest.TestCase):
         with self.assertRaisesRegex(AssertionError, "ssl.crl of a tenant needs ssl.truststore.certificates"):
             site.change("revoking", {"ssl.truststore.certificates": None})
 
+    def test_a_key_store_that_cannot_be_used_does_not_delay_a_revocation(self) -> None:
+        site = self.site
+        store = pathlib.Path(site.proxy.settings["ssl.keystore.location"])
+        intact = store.read_text()
+        peers = [site.connect(node, "STAFF", "any", self.tls("direct")) for node in NODES]
+        self.assert_served(*peers)
+        try:
+            replace_file(store, "damaged")
+            replace_file(site.revoked_file, self.revoking("direct"))
+            self.await_end(*peers)
+            self.assert_served(*(site.connect(node, "STAFF", "any", self.tls("spared")) for node in NODES))
+        finally:
+            before = {log: log.read_text().count("Reloaded TLS") for log in (site.proxy.log, *(one.log for one in site.cluster.nodes))}
+            replace_file(site.revoked_file, self.revoking())
+            replace_file(store, intact)
+            eventually("the files are read", lambda: all(log.read_text().count("Reloaded TLS") > count for log, count in before.items()))
+
     def test_a_listener_revokes_certificates(self) -> None:
         site = self.site
         logs = {"first": site.cluster.nodes[0].log, "proxy": site.proxy.log}

@@ -14,7 +14,7 @@ ConfigResult<> AdminCredentials::load_users(Loaded& next) const {
   if (users_file_.empty()) return {};
   const FileText text = read_named_file(users_file_, std::chrono::seconds(1));
   if (!text) return invalid_config("Failed to read muir.admin.users.file: " + text.error().message);
-  auto users = AdminUsers::parse(*text);
+  auto users = AdminUsers::parse(*text, &next.users);
   if (!users)
     return invalid_config(fmt::format("Failed to read the users in {}: {}", users_file_, users.error().message));
   if (users->warnings() != next.users.warnings()) {

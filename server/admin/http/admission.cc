@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cctype>
+#include <set>
+#include <utility>
 
 #include <arpa/inet.h>
 #include <fmt/format.h>
@@ -106,20 +108,30 @@ std::optional<HttpResponse> check_write(const ReceivedRequest& received) {
   return std::nullopt;
 }
 
-ConfigResult<AdminUsers> AdminUsers::parse(std::string_view text) {
+ConfigResult<AdminUsers> AdminUsers::parse(std::string_view text, AdminUsers* in_force) {
   constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
   if (is_utf_16(text)) return invalid_config("it is UTF-16; save it as UTF-8");
   if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
   AdminUsers users;
+  ConfigResult<> outcome;
+  std::set<std::string_view> doubtful;  // The names in invalid lines.
   for (int number = 1; !text.empty(); ++number) {
     const std::size_t end = std::min(text.find_first_of("\r\n"), text.size());
     const std::string_view line = trim(text.substr(0, end));
     text.remove_prefix(std::min(end + (text.substr(end).starts_with("\r\n") ? 2 : 1), text.size()));
     if (line.empty() || line.starts_with('#')) continue;
-    if (auto added = users.add(line, number); !added) return added.error();
+    const auto added = users.add(line, number);
+    if (!added) doubtful.insert(line.substr(0, line.find_first_of(":= \t")));
+    if (outcome) outcome = added;
   }
   if (users.empty()) users.warnings_.emplace_back("it has no users");
-  return users;
+  if (outcome) return users;
+  if (in_force == nullptr || users.empty()) return outcome.error();
+  for (const auto& [name, user] : std::exchange(in_force->users_, {})) {
+    if (doubtful.contains(name)) in_force->users_.emplace(name, user);
+    if (users.users_.contains(name)) in_force->users_.emplace(name, users.users_.at(name));
+  }
+  return outcome.error();
 }
 
 ConfigResult<> AdminUsers::add(std::string_view line, int number) {

@@ -23,7 +23,8 @@ struct BasicCredentials {
 class AdminUsers {
  public:
   // Reads lines NAME[:ROLE]=PASSWORD.  Fails with a message that names the line, and never its content.
-  static ConfigResult<AdminUsers> parse(std::string_view text);
+  // A text with both valid and invalid lines still removes and changes the users of `in_force`, but adds none.
+  static ConfigResult<AdminUsers> parse(std::string_view text, AdminUsers* in_force = nullptr);
 
   // Returns the user whose password is in this Authorization header.
   std::optional<std::string> authenticate(std::string_view authorization) const;

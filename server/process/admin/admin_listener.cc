@@ -245,6 +245,8 @@ std::vector<std::string> AdminListener::reasons_not_to_be_ready() const {
   if (services_.has<ProxyServices>()) {
     for (const auto& [listener, status] : services_.get<ProxyServices>().links.all())
       if (status.is_undecided) return {"requests are held until a link says which cluster is in use"};
+    if (!services_.get<ProxyServices>().has_reached_upstream)
+      return {"the upstream cluster has not accepted the proxy since the start"};
   }
   const MetadataImagePtr image = collector_.image();
   const auto lacks_key = [this](std::string_view topic) {
@@ -259,8 +261,13 @@ std::vector<std::string> AdminListener::reasons_not_to_be_ready() const {
 // Returns what is wrong with this process, without names of topics or paths: health checks need no authentication.
 std::vector<std::string> AdminListener::problems() const {
   if (const ProcessState state = state_; state != ProcessState::running) return {describe(state)};
-  if (!services_.has<NodeServices>()) return reasons_not_to_be_ready();
   std::vector<std::string> problems = reasons_not_to_be_ready();
+  if (!services_.has<NodeServices>()) {  // `muir cluster health` does not show the troubles of a proxy.
+    for (const Trouble& trouble : troubles().list())
+      problems.push_back(fmt::format("trouble {}: {}", trouble.kind->name, trouble.kind->effect));
+    problems.erase(std::ranges::unique(problems).begin(), problems.end());
+    return problems;
+  }
   const MetadataImagePtr image = collector_.image();
   const auto metadata_age = services_.clock.now() - services_.get<NodeServices>().publisher.published_at();
   if (services_.get<NodeServices>().active_controller.id() == kNoNode || is_too_old(metadata_age, services_.config))

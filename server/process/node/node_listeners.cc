@@ -10,10 +10,8 @@
 #include "server/broker/share/share_services.h"
 #include "server/config/keys/key_table.h"
 #include "server/config/keys/key_values.h"
-#include "server/config/listeners/sasl_kerberos.h"
 #include "server/config/reconfiguration.h"
 #include "server/process/node/admission_digest.h"
-#include "server/request/login/strimzi/strimzi_start.h"
 #include "server/request/services.h"
 #include "server/runtime/host_lookup.h"
 #include "server/runtime/log.h"
@@ -54,38 +52,21 @@ NetServer::Kind kind_of(const Endpoint& endpoint, const BrokerConfig& config) {
   return is_controller ? NetServer::Kind::controller : NetServer::Kind::broker;
 }
 
-bool names_hosts(const std::map<std::string, std::int32_t, std::less<>>& overrides) {
-  return std::ranges::any_of(overrides, [](const auto& entry) { return !is_numeric_host(entry.first); });
-}
-
-ConfigError cannot_listen(const Endpoint& endpoint, const Error& why) {
-  return invalid_config(fmt::format("Cannot listen on {}://{}:{}: {}", endpoint.listener_name, endpoint.host,
-                                    endpoint.port, why.message()));
-}
-
 }  // namespace
 
 NodeListeners::NodeListeners(SharedServer& shared)
     : shared_(shared),
-      tls_reload_(shared.tls, shared.pool, shared.clock, shared.config),
-      dynamic_tls_(shared.config, tls_reload_) {}
+      set_(shared.tls, shared.pool, shared.clock, shared.config),
+      dynamic_tls_(shared.config, set_.tls_reload()) {}
 
 ConfigResult<> NodeListeners::open(Services& services) {
   const BrokerConfig& config = *shared_.config;
-  if (auto keytabs = check_keytabs(config); !keytabs) return keytabs.error();
   const bool is_upgrade = inherited_ != nullptr && !inherited_->listeners.empty();
-  if (auto oauth = start_strimzi_handlers(config, !is_upgrade); !oauth) return oauth;
-  auto tls = ListenerTls::load(config, shared_.clock);
-  if (!tls) return tls.error();
-  shared_.tls.set(std::move(*tls));
+  auto prepared = set_.prepare(config, !is_upgrade);
+  if (!prepared) return prepared.error();
   dynamic_tls_.open(*std::exchange(shared_.stored_image, nullptr));
   shared_.publisher.subscribe(dynamic_tls_);
-  auto limits = limits_.limits_of(config);
-  if (!limits_.unknown_hosts().empty()) {
-    return invalid_config(fmt::format("max.connections.per.ip.overrides names hosts that do not resolve: {}",
-                                      fmt::join(limits_.unknown_hosts(), ", ")));
-  }
-  auto options = NetServer::Options::from(config, std::move(limits));
+  NetServer::Options& options = *prepared;
   options.heartbeats_ended = heartbeats_ended_;
   options.listener_shard = &shared_.listener_shard;
   options.shard_wait_max = std::max(config.broker_session_timeout_ms, kShardWaitMin);
@@ -93,7 +74,7 @@ ConfigResult<> NodeListeners::open(Services& services) {
     SharePartitions* const shares = services.get<BrokerServices>().shares.partitions;
     options.connection_ended = [shares](std::uint64_t id) { return shares->connection_closed(id); };
   }
-  net_ = std::make_unique<NetServer>(services, shared_.shards, std::move(options));
+  set_.open(services, std::move(options));
   host_name_ = own_host_name(config, *shared_.stored_config);
   return bind();
 }
@@ -117,15 +98,14 @@ ConfigResult<> NodeListeners::bind() {
     }
     inherited_->keep_only(kept);  // Another listener may need the ports of the rest.
   }
-  dynamic_.emplace(shared_, *net_, endpoints, inherited_);
+  dynamic_.emplace(shared_, set_.net(), endpoints, inherited_);
   for (const Endpoint& endpoint : endpoints) {
     PassedListener passed;
     if (inherited_ != nullptr)
       passed = inherited_->take(endpoint, admission_digest(config, shared_.directories.cluster_id, endpoint));
-    const auto sasl = config.sasl_of_listener.find(endpoint.listener_name);
-    const auto port = net_->bind(endpoint, kind_of(endpoint, config) == NetServer::Kind::controller,
-                                 sasl == config.sasl_of_listener.end() ? nullptr : sasl->second, std::move(passed));
-    if (!port) return cannot_listen(endpoint, port.error());
+    const auto port =
+        set_.bind(config, endpoint, kind_of(endpoint, config) == NetServer::Kind::controller, std::move(passed));
+    if (!port) return port.error();
     bound_.emplace_back(endpoint, *port);
   }
   return {};
@@ -171,45 +151,19 @@ std::string NodeListeners::to_string() const {
 ConfigResult<> NodeListeners::listen(NetServer::Kind kind) {
   for (const auto& [endpoint, port] : bound_) {
     if (kind_of(endpoint, *shared_.config) != kind) continue;
-    const auto listening = net_->listen(endpoint.listener_name, port);
-    if (!listening) return cannot_listen(endpoint, listening.error());
+    if (auto listening = set_.listen(endpoint, port); !listening) return listening;
   }
   return {};
 }
 
-void NodeListeners::watch_tls_files() {
-  const auto interval = shared_.config->muir_ssl_files_check_interval_ms;
-  if (interval.count() > 0 && !std::exchange(is_watching_files_, true))
-    Shard::current()->tasks().spawn("watch TLS files", tls_reload_.watch(interval));
-}
-
 Task<void> NodeListeners::start(NetServer::Kind kind) {
   watch_tls_files();
-  if (kind == NetServer::Kind::controller) co_return net_->start(kind);
+  if (kind == NetServer::Kind::controller) co_return set_.net().start(kind);
   co_await dynamic_->start();
 }
 
-// Runs in the background, because the metadata must not wait for a name server.
-Task<void> NodeListeners::follow_limits() {
-  is_following_limits_ = true;
-  while (next_limits_ != nullptr) {
-    const auto config = std::move(next_limits_);
-    if (limits_.needs_look_up(*config) && names_hosts(config->max_connections_per_ip_overrides)) {
-      const auto look_up = [&] { return limits_.limits_of(*config); };
-      co_await shared_.pool.run(look_up);
-      if (const auto& unknown = limits_.unknown_hosts(); !unknown.empty())
-        log_warn("max.connections.per.ip.overrides names hosts that do not resolve: they get no limit of their own",
-                 field("hosts", fmt::format("{}", fmt::join(unknown, ","))));
-    }
-    net_->set_limits(limits_.limits_of(*config));
-  }
-  is_following_limits_ = false;
-}
-
 Task<void> NodeListeners::reconfigure(std::shared_ptr<const BrokerConfig> config) {
-  next_limits_ = config;
-  if (!is_following_limits_) Shard::current()->tasks().spawn("apply connection limits", follow_limits());
-  net_->set_sasl_listeners(config->sasl_of_listener);
+  set_.publish(config);
   dynamic_->follow(std::move(config));
   co_return;
 }
@@ -223,18 +177,18 @@ Task<void> NodeListeners::begin_draining() {
         passing_->listeners.push_back({endpoint, admission_digest(config, shared_.directories.cluster_id, endpoint)});
     }
     dynamic_->list_in(*passing_);
-    net_->keep_sockets(*passing_);
+    set_.net().keep_sockets(*passing_);
   }
-  co_await net_->drain(NetServer::Kind::broker, std::min(kFirstDrainMax, drain_timeout(*shared_.config)));
+  co_await set_.net().drain(NetServer::Kind::broker, std::min(kFirstDrainMax, drain_timeout(*shared_.config)));
 }
 
 Task<void> NodeListeners::stop(NetServer::Kind kind) {
-  tls_reload_.stop();
-  const std::int32_t busy = co_await net_->drain(kind, drain_timeout(*shared_.config));
+  set_.tls_reload().stop();
+  const std::int32_t busy = co_await set_.net().drain(kind, drain_timeout(*shared_.config));
   if (busy > 0)
     log_warn("Closing connections that are busy after muir.shutdown.drain.timeout.ms", field("closed", busy));
   if (passing_ != nullptr) passing_->closed += busy;
-  co_await net_->stop(kind);
+  co_await set_.net().stop(kind);
 }
 
 }  // namespace muir::server

@@ -9,11 +9,9 @@
 #include <vector>
 
 #include "server/config/keys/endpoint.h"
-#include "server/net/server.h"
-#include "server/net/tls_reload.h"
 #include "server/process/node/dynamic_listeners.h"
 #include "server/process/node/dynamic_tls.h"
-#include "server/process/start/connection_limits.h"
+#include "server/process/start/listener_set.h"
 #include "server/process/start/shared_server.h"
 
 namespace muir::server {
@@ -52,15 +50,15 @@ class NodeListeners {
   // Returns the listeners that open() has bound, for the log: `PLAINTEXT://:9092,CONTROLLER://:9093`.
   std::string to_string() const;
 
-  const NetServer& net() const { return *net_; }  // After open().
+  const NetServer& net() const { return set_.net(); }  // After open().
 
   // These functions run on the first shard:
   // Lets new connections wait for start().  Fails if another process has taken a port since open().
   ConfigResult<> listen(NetServer::Kind kind);
   Task<void> start(NetServer::Kind kind);
   // Begins to check the files of key and trust stores for changes, unless start() has done that.
-  void watch_tls_files();
-  void set_ip_rates(const IpConnectionRates& rates) { net_->set_ip_rates(rates); }
+  void watch_tls_files() { set_.watch_tls_files(); }
+  void set_ip_rates(const IpConnectionRates& rates) { set_.net().set_ip_rates(rates); }
   Task<void> reconfigure(std::shared_ptr<const BrokerConfig> config);
   // Stops reading requests on the broker's listeners, and waits briefly for those in progress.
   Task<void> begin_draining();
@@ -71,22 +69,16 @@ class NodeListeners {
 
  private:
   ConfigResult<> bind();
-  Task<void> follow_limits();
 
   SharedServer& shared_;
-  TlsReload tls_reload_;
+  ListenerSet set_;
   DynamicTls dynamic_tls_;
   std::function<void(NodeId, std::int64_t)> heartbeats_ended_;
-  ConnectionLimitsReader limits_;
-  std::unique_ptr<NetServer> net_;
   std::optional<DynamicListeners> dynamic_;                // After open().
   std::vector<std::pair<Endpoint, std::uint16_t>> bound_;  // By open(), with their actual ports.
   Handover* inherited_ = nullptr;
   Handover* passing_ = nullptr;  // Null unless the node stops for an upgrade in place.
-  bool is_watching_files_ = false;
-  std::shared_ptr<const BrokerConfig> next_limits_;  // Null unless follow_limits() has yet to apply them.
-  bool is_following_limits_ = false;
-  std::string host_name_;  // Advertised instead of the wildcard address.
+  std::string host_name_;        // Advertised instead of the wildcard address.
 };
 
 }  // namespace muir::server

@@ -37,6 +37,32 @@ void log_routes(const ProxySettings& settings) {
   }
 }
 
+// Fails if a cluster accepts the credentials of `old`, but not those of `next`.
+Task<void> try_new_credentials(RoutePtr old, RoutePtr next, ConfigResult<>& outcome) {
+  if (!old || !next || old->cluster != next->cluster || old->settings.security_keys == next->settings.security_keys)
+    co_return;
+  constexpr std::size_t kAddressesMax = 2;  // The reload waits for the outcome.
+  SideChannel with_new(next, SideChannel::kSlownessOfChecks), with_old(old, SideChannel::kSlownessOfChecks);
+  const auto accepted = co_await with_new.connect_to_any(kAddressesMax);
+  if (accepted) co_return;
+  const auto still_accepted = co_await with_old.connect_to_any(kAddressesMax);
+  if (!still_accepted) co_return;
+  outcome = invalid_config(fmt::format("Listener {}: the file applies when the cluster accepts its new credentials: {}",
+                                       next->settings.listener.listener_name, accepted.error().message));
+}
+
+Task<void> try_all_credentials(const Routes& before, const Routes& routes, ConfigResult<>& outcome) {
+  TaskGroup trials;
+  for (const auto& [listener, old] : before) {
+    const RoutePtr& next = routes.at(listener);
+    for (const auto& [one, other] :
+         {std::pair(old, next), std::pair(old->destination, next->destination),
+          std::pair(old->polled[0], next->polled[0]), std::pair(old->polled[1], next->polled[1])})
+      trials.spawn("try credentials", try_new_credentials(one, other, outcome));
+  }
+  co_await trials.close();
+}
+
 }  // namespace
 
 ProxyServer::ProxyServer(ProxySettings settings)
@@ -51,7 +77,7 @@ ProxyServer::ProxyServer(ProxySettings settings)
       metadata_(shards_.size()),
       tenants_(shards_.size(), settings_.tenant_listeners),
       quotas_(shards_, pool_, ClientQuotaManager::Settings::from(*config_),
-              [this](const IpConnectionRates& rates) { listeners_.set_ip_rates(rates); }),
+              [this](const IpConnectionRates& rates) { listeners_.net().set_ip_rates(rates); }),
       token_credentials_(std::nullopt, *shards_.front(), login_pool_),
       services_{.apis = apis_,
                 .config = *config_,
@@ -66,10 +92,9 @@ ProxyServer::ProxyServer(ProxySettings settings)
                 .pool = pool_,
                 .request_pool = request_pool_,
                 .login_pool = login_pool_,
-                .groups = ServiceGroups::of(tls_, proxy_),
+                .groups = ServiceGroups::of(tls_, proxy_, current_authorizer_),
                 .tenants = settings_.tenant_listeners.empty() ? nullptr : &tenants_,
-                .tenant_apis = &tenant_apis_},
-      listeners_(services_, config_) {
+                .tenant_apis = &tenant_apis_} {
   for (std::size_t i = 0; i < shards_.size(); ++i)
     proxy_.shards.push_back(std::make_unique<ProxyServices::OfShard>(response_limits(settings_, shards_.size())));
 }
@@ -80,22 +105,29 @@ ProxyServer::~ProxyServer() {
   for (Shard* shard : shards_) shard->join();
 }
 
-// Everything that can fail comes before the first change.
-ConfigResult<> ProxyServer::apply(const ProxySettings& settings) {
-  Prepared next;
+ConfigResult<Routes> ProxyServer::make_routes(const ProxySettings& settings) {
+  Routes routes;
   const RouteMaker maker{shards_, pool_, config_->socket_connection_setup_timeout_ms, current_.routes};
   for (const RouteSettings& of_listener : settings.routes) {
     auto route = maker.make(of_listener);
     if (!route) return route.error();
-    next.routes[of_listener.listener.listener_name] = std::move(*route);
+    routes[of_listener.listener.listener_name] = std::move(*route);
   }
+  ConfigResult<> tried;
+  SharedServer::run_on(*shards_.front(), [&] { return try_all_credentials(current_.routes, routes, tried); });
+  waits_for_upstream_ = !tried;
+  if (!tried) return tried.error();
+  return routes;
+}
+
+// Everything that can fail comes before the first change.
+ConfigResult<> ProxyServer::apply(const ProxySettings& settings, Routes routes) {
+  Prepared next;
+  next.routes = std::move(routes);
   auto tenants = make_tenants(settings, current_.tenants.get());
   if (!tenants) return tenants.error();
   next.tenants = std::move(*tenants);
   next.tenant_gates = keepers_.gates_for(settings);
-  auto limits = listeners_.prepare(*settings.config);
-  if (!limits) return limits.error();
-  next.limits = std::move(*limits);
   ConfigResult<> outcome;
   SharedServer::run_on(*shards_.front(), [&] { return publish(settings, next, outcome); });
   if (!outcome) return outcome;
@@ -104,18 +136,38 @@ ConfigResult<> ProxyServer::apply(const ProxySettings& settings) {
   return outcome;
 }
 
+ConfigResult<> ProxyServer::bind(const ProxySettings& settings) {
+  for (const RouteSettings& route : settings.routes) {
+    Endpoint endpoint = route.listener;
+    for (const std::uint16_t port : route.addresses.ports()) {
+      if (bound_.contains({endpoint.listener_name, port})) continue;
+      endpoint.port = port;
+      const auto bound = listeners_.bind(*settings.config, endpoint, false);
+      ConfigResult<> opened = bound ? listeners_.listen(endpoint, port) : bound.error();
+      if (!opened && port != route.listener.port)
+        return invalid_config(opened.error().message +
+                              "; it is a broker's port, see muir.proxy.broker.first.port and muir.proxy.node.ids");
+      if (!opened) return opened;
+      bound_.emplace(endpoint.listener_name, port);
+    }
+  }
+  return {};
+}
+
 Task<void> ProxyServer::publish(const ProxySettings& settings, const Prepared& next, ConfigResult<>& outcome) {
   outcome = links_.check(next.routes);
-  if (outcome) outcome = listeners_.bind(settings);
+  if (outcome) outcome = bind(settings);
   if (!outcome) co_return;
   const std::function<void()> publish_there = [this, &settings, &next] { publish_on_this_shard(settings, next); };
   co_await links_.publish(next.routes, publish_there);
   MetadataChanges changes;
   changes.is_snapshot = true;
   co_await quotas_.apply(settings.access, changes);
-  co_await listeners_.reconfigure(settings.config, next.limits);
-  listeners_.set_upstreams(upstream_stores(next.routes));
-  listeners_.start();
+  listeners_.publish(settings.config);
+  co_await listeners_.tls_reload().reload(settings.config);
+  listeners_.tls_reload().set_upstreams(upstream_stores(next.routes));
+  listeners_.watch_tls_files();
+  listeners_.net().start(NetServer::Kind::broker);
 }
 
 void ProxyServer::publish_on_this_shard(const ProxySettings& settings, const Prepared& next) {
@@ -127,21 +179,28 @@ void ProxyServer::publish_on_this_shard(const ProxySettings& settings, const Pre
 ConfigResult<> ProxyServer::start() {
   log_info("Starting the proxy", field("version", kVersion), field("commit", kCommit), field("shards", shards_.size()));
   if (auto opened = audit_.open_tenant_files(settings_.file); !opened) return opened;
-  if (auto opened = listeners_.open(); !opened) return opened;
+  auto options = listeners_.prepare(*config_, true);
+  if (!options) return options.error();
+  options->send_buffer_bytes = config_->socket_send_buffer_bytes;  // A proxy copies what it sends, as TLS does.
+  listeners_.open(services_, std::move(*options));
   auto admin = AdminListener::open({.services = services_, .net = listeners_.net(), .run_on = SharedServer::run_on});
   if (!admin) return admin.error();
   admin_ = std::move(*admin);
   for (Shard* shard : shards_) shard->start();
   has_started_ = true;
   if (admin_) admin_->begin_to_measure();
-  if (auto applied = apply(settings_); !applied) return applied;
+  auto routes = make_routes(settings_);
+  if (auto applied = routes ? apply(settings_, std::move(*routes)) : routes.error(); !applied) return applied;
+  // Only the admin listener shows troubles and readiness.
+  if (admin_) SharedServer::run_on(*shards_.front(), [this] { return watch_.start(); });
   if (admin_) admin_->set_state(ProcessState::running);
   log_routes(settings_);
   log_info("Proxy started", field("tenants", settings_.tenants.size()));
   return {};
 }
 
-ConfigResult<> ProxyServer::reload(ProxySettings next) {
+ConfigResult<> ProxyServer::reload(const ProxySettings& next) {
+  waits_for_upstream_ = false;
   if (const std::string key = first_change_that_needs_restart(settings_.file, next.file); !key.empty())
     return invalid_config(fmt::format("A change of {} needs a restart", key));
   // A listener gets its way of logging in when it is bound.
@@ -149,10 +208,36 @@ ConfigResult<> ProxyServer::reload(ProxySettings next) {
     if (next.routes[i].passes_credentials != settings_.routes[i].passes_credentials)
       return invalid_config("A change of muir.proxy.credentials needs a restart");
   }
-  if (auto applied = apply(next); !applied) return applied;
-  settings_ = std::move(next);
+  if (auto prepared = listeners_.prepare(*next.config, false); !prepared) return prepared.error();
+  auto routes = make_routes(next);
+  if (auto applied = routes ? apply(next, std::move(*routes)) : routes.error(); !applied) return applied;
+  settings_ = next;
   log_routes(settings_);
   return {};
+}
+
+// Halving finds the invalid changes in few attempts, each of which may have to hash passwords.
+void ProxyServer::remove_access(std::span<const KeyChanges> removals) {
+  if (removals.empty()) return;
+  ConfigMap file = settings_.file;
+  std::vector<std::string_view> keys;
+  for (const KeyChanges& changes : removals) {
+    for (const auto& [key, value] : changes) {
+      keys.push_back(key);
+      file.erase(key);
+      if (value) file.emplace(key, *value);
+    }
+  }
+  auto next = ProxySettings::read(file, &settings_);
+  const bool is_valid =
+      next && (listeners_.prepare(*next->config, false) || !listeners_.prepare(*settings_.config, false));
+  if (is_valid && apply(*next, current_.routes)) {
+    settings_ = std::move(*next);
+    return log_info("Removed access by a rejected file", field("keys", fmt::format("{}", fmt::join(keys, ","))));
+  }
+  if (removals.size() == 1) return;
+  remove_access(removals.first(removals.size() / 2));
+  remove_access(removals.subspan(removals.size() / 2));
 }
 
 // The default of muir.proxy.node.ids does not tell which brokers exist.
@@ -172,13 +257,19 @@ void ProxyServer::check_addresses() {
   while (!address_troubles_.update(current_.tenants, endpoints, clock_.wall_ms())) continue;
 }
 
+Task<void> ProxyServer::stop_listeners() {
+  co_await watch_.stop();
+  listeners_.tls_reload().stop();
+  co_await listeners_.net().stop(NetServer::Kind::broker);
+}
+
 void ProxyServer::stop() {
   if (!std::exchange(has_started_, false)) return;
   log_info("Shutting down");
   keepers_.stop();
   if (admin_) admin_->close();
   SharedServer::run_on(*shards_.front(), [this] { return links_.stop(); });
-  SharedServer::run_on(*shards_.front(), [this] { return listeners_.stop(); });
+  SharedServer::run_on(*shards_.front(), [this] { return stop_listeners(); });
   SharedServer::run_on(*shards_.front(), [this] { return links_.leave(); });
   stop_together(shards_);
   log_info("Shutdown completed");

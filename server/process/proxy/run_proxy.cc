@@ -34,11 +34,36 @@ class Reloader {
     if (had_changed && !has_changed_) apply();
   }
 
+  // Returns the longest wait until the next call of check().  Zero sets no limit.
+  std::chrono::milliseconds interval() const {
+    const auto interval = proxy_.settings().reload_interval;
+    return waiting_ && (interval.count() == 0 || interval > kRetryInterval) ? kRetryInterval : interval;
+  }
+
+  void check() {
+    if (proxy_.settings().reload_interval.count() > 0) reload_if_changed();
+    if (!waiting_ || system_clock().now() < next_retry_) return;
+    const ConfigResult<> applied = proxy_.reload(*waiting_);
+    next_retry_ = system_clock().now() + kRetryInterval;
+    if (proxy_.waits_for_upstream()) return;
+    waiting_.reset();
+    report(applied);
+  }
+
  private:
+  static constexpr std::chrono::milliseconds kRetryInterval{1000};
+
   void apply() {
     has_changed_ = false;
+    waiting_.reset();
     auto settings = file_.load(&proxy_.settings());
-    const ConfigResult<> applied = settings ? proxy_.reload(std::move(*settings)) : ConfigResult<>(settings.error());
+    const ConfigResult<> applied = settings ? proxy_.reload(*settings) : ConfigResult<>(settings.error());
+    if (settings && proxy_.waits_for_upstream()) waiting_ = std::move(*settings);
+    if (!applied && file_.keys() != nullptr) proxy_.remove_access(access_removals(proxy_.settings(), *file_.keys()));
+    report(applied);
+  }
+
+  void report(const ConfigResult<>& applied) {
     troubles().set(Job::unapplied_file, file_.path(), applied ? "" : applied.error().message);
     if (applied) return log_info("Reloaded the configuration", field("file", file_.path()));
     log_error("Failed to reload the configuration, and kept the old one", field("file", file_.path()),
@@ -47,7 +72,9 @@ class Reloader {
 
   ProxyFile& file_;
   ProxyServer& proxy_;
-  bool has_changed_ = false;  // In the last check.
+  bool has_changed_ = false;              // In the last check.
+  std::optional<ProxySettings> waiting_;  // They apply when the upstream cluster accepts their credentials.
+  Instant next_retry_{};
 };
 
 int start_and_serve_proxy(const ProxyArguments& arguments) {
@@ -67,11 +94,11 @@ int start_and_serve_proxy(const ProxyArguments& arguments) {
   Reloader reloader(file, proxy);
   for (SignalWait wait(signals);;) {
     proxy.check_addresses();
-    const int signal = wait.next(proxy.settings().reload_interval);
+    const int signal = wait.next(reloader.interval());
     if (signal == SIGTERM || signal == SIGINT) break;
     if (signal == SIGHUP) reloader.reload();
     if (signal == SIGUSR2) log_warn("Ignored SIGUSR2: a proxy cannot be upgraded in place. Restart it instead");
-    if (signal < 0 && proxy.settings().reload_interval.count() > 0) reloader.reload_if_changed();
+    if (signal < 0) reloader.check();
   }
   notify("STOPPING=1");
   proxy.stop();

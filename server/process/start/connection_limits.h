@@ -11,7 +11,7 @@ namespace muir::server {
 
 // Derives the connection limits of the NetServer from the broker's settings.  Remembers the addresses of the hosts in
 // max.connections.per.ip.overrides: a host keeps its limit while its name temporarily does not resolve.
-// Owner: the NodeListeners; one call at a time.
+// Owner: the ListenerSet; one call at a time.
 class ConnectionLimitsReader {
  public:
   // Returns whether limits_of() has to look up a host, which blocks.

@@ -112,8 +112,8 @@ void LinkFollower::end_probe() {
   if (const auto channel = std::exchange(probing_, nullptr)) channel->close();
 }
 
-Task<void> LinkFollower::probe(std::shared_ptr<SideChannel> channel, RoutePtr served) {
-  const std::string problem = co_await channel->probe(served);
+Task<void> LinkFollower::probe(std::shared_ptr<SideChannel> channel) {
+  const std::string problem = co_await channel->probe();
   if (channel != probing_) co_return;
   end_probe();
   if (!problem.empty()) log_warn("Failed to prepare the switch", field("link", link_), field("why", problem));
@@ -135,10 +135,12 @@ Task<void> LinkFollower::apply() {
   log_info("Applied the phase of the link", field("link", link_), field("listener", listener_),
            field("phase", boost::describe::enum_to_string(order.phase, "")), field("side", side_name(next.side)),
            field("generation", order.generation), field("holds", !next.is_open()));
+  const ProxySide unused = other_side(next.side);
+  // Until the next switch, the other cluster may be rebuilt with another id.
+  if (next.mode == GateMode::open) route_to(unused, route_)->cluster->reset();
   if (next.mode != GateMode::watching || is_stopping_) co_return;
-  const ProxySide target = other_side(next.side);
-  probing_ = std::make_shared<SideChannel>(route_->probed[index_of(target)]);
-  tasks_.spawn("probe cluster", probe(probing_, route_to(target, route_)));
+  probing_ = std::make_shared<SideChannel>(route_->probed[index_of(unused)], SideChannel::kSlownessOfChecks);
+  tasks_.spawn("probe cluster", probe(probing_));
 }
 
 // A long list of uses is sent only after a change, for a switch, and now and then for a new driver.

@@ -56,7 +56,7 @@ class LinkFollower {
   Task<void> describe_clients(ProxyPoll& request);
   Task<void> consider_primary(ProxySide failed);
   Task<void> apply();
-  Task<void> probe(std::shared_ptr<SideChannel> channel, RoutePtr served);
+  Task<void> probe(std::shared_ptr<SideChannel> channel);
   Task<bool> drain(Instant deadline);
   Task<void> set_gates(GateState state);
   Task<void> visit_gates(const GateVisit& visit);

@@ -5,9 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "wire/schema/metadata_request.h"
-#include "wire/schema/metadata_response.h"
-
 namespace muir::server {
 namespace {
 
@@ -70,7 +67,7 @@ LinkError SideChannel::failed(const NodeError& why) {
   return {why.message, is_final};
 }
 
-Task<NodeResult<>> SideChannel::connect(NodeAddress address) {
+Task<NodeResult<>> SideChannel::open(NodeAddress address) {
   drop_connection();
   Shard& shard = *Shard::current();
   std::optional<PeerAddress> client;
@@ -78,27 +75,31 @@ Task<NodeResult<>> SideChannel::connect(NodeAddress address) {
   AttemptDeadline deadline(attempt_);
   shard.timers().arm(deadline, shard.clock().now() + timeout());
   const auto connected = co_await route_->dialers.front()->connect(address, attempt_, client);
-  if (!connected) route_->cluster->note_unreachable(address, shard.clock().now());
   if (!connected && !deadline.is_armed())
     co_return node_error(NodeErrc::timed_out, address.to_string() + " did not respond in time");
   deadline.cancel();
   if (!connected) co_return connected.error();
   connection_ = *connected;
   if (attempt_.is_cancelled()) co_return node_error(NodeErrc::closed_by_us, "the proxy stops");
-  if (route_->settings.passes_credentials && !route_->settings.login) co_return NodeResult<>();
-  const wire::MetadataRequest request;
-  wire::MetadataResponse response;
-  const MessagePair messages(request, response);
-  const auto received = co_await (*connected)->exchange(messages, timeout());
-  if (!received) co_return received.error();
-  brokers_.clear();
-  for (const auto& broker : response.brokers) {
-    const NodeId node{broker.node_id};
-    route_->cluster->learn(node, broker.host, broker.port);
-    const auto known = route_->cluster->address_of(node);
-    if (known && brokers_.size() < UpstreamCluster::kBrokersMax) brokers_[node] = *known;
-  }
   co_return NodeResult<>();
+}
+
+Task<NodeResult<>> SideChannel::connect(NodeAddress address) {
+  const auto opened = co_await open(address);
+  route_->cluster->note(address, opened, Shard::current()->clock().now());
+  co_return opened;
+}
+
+// A wrong password is not tried on every broker.
+Task<NodeResult<>> SideChannel::connect_to_any(std::size_t addresses_max) {
+  NodeResult<> connected;
+  auto candidates = route_->cluster->candidates(Shard::current()->clock().now());
+  candidates.resize(std::min(candidates.size(), addresses_max));
+  for (const NodeAddress& address : candidates) {
+    connected = co_await open(address);
+    if (connected || connected.error().code == NodeErrc::login_failed) break;
+  }
+  co_return connected;
 }
 
 Task<LinkReply> SideChannel::send(LinkCall link_call, std::chrono::milliseconds wait) {
@@ -125,20 +126,13 @@ Task<LinkReply> SideChannel::send(LinkCall link_call, std::chrono::milliseconds 
   co_return reply;
 }
 
-Task<std::string> SideChannel::probe(RoutePtr served) {
-  slowness_ = kSlownessMax / 2;
-  NodeResult<> connected;
-  const auto candidates = route_->cluster->candidates(Shard::current()->clock().now());
-  for (const NodeAddress& address : candidates) {
-    connected = co_await connect(address);
-    if (connected || connected.error().code == NodeErrc::login_failed) break;
-  }
+Task<std::string> SideChannel::probe() {
+  auto connected = co_await connect_to_any(RemoteCluster::kCandidatesMax);
   if (!connected) co_return "The proxy cannot use the new cluster: " + connected.error().message;
-  const auto brokers = brokers_;
+  const auto brokers = route_->cluster->brokers();
   for (const auto& broker : brokers) {
-    if (!served->settings.addresses.advertised(broker.first))
+    if (!route_->settings.addresses.advertised(broker.first))
       co_return fmt::format("Broker {} of the new cluster is not in muir.proxy.node.ids.", broker.first.value);
-    served->cluster->learn(broker.first, broker.second.host, broker.second.port);
     connected = co_await connect(broker.second);
     if (!connected) co_return "The proxy cannot use a broker of the new cluster: " + connected.error().message;
   }

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <chrono>
-#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -12,16 +11,17 @@
 namespace muir::server {
 
 // The proxy's own connections to the brokers of a cluster.  It avoids a broker after a time-out.
-// One call at a time.  Owner: a LinkFollower.
+// One call at a time.  Owner: its user, on the first shard.
 class SideChannel {
  public:
   // Limits each step, besides the wait that a call asks for.  It grows after time-outs, so that slow clusters work.
   static constexpr std::chrono::milliseconds kResponseTime{1500};
   static constexpr int kSlownessMax = 8;
+  static constexpr int kSlownessOfChecks = 4;
   static constexpr std::chrono::seconds kAvoidedFor{10};
 
   // The route's first dialer logs in.
-  explicit SideChannel(RoutePtr route) : route_(std::move(route)) {}
+  explicit SideChannel(RoutePtr route, int slowness = 1) : route_(std::move(route)), slowness_(slowness) {}
   SideChannel(const SideChannel&) = delete;
   SideChannel& operator=(const SideChannel&) = delete;
   ~SideChannel() { close(); }
@@ -30,8 +30,15 @@ class SideChannel {
 
   Task<LinkReply> send(LinkCall link_call, std::chrono::milliseconds wait);
 
-  // Returns why `served` cannot serve clients from this cluster, or an empty text.  Tells it the brokers.
-  Task<std::string> probe(RoutePtr served);
+  // Connects, logs in, checks the cluster id, and tells the route's cluster the outcome.
+  Task<NodeResult<>> connect(NodeAddress address);
+
+  // Does the same with the first of at most `addresses_max` candidates that works.  A failure does not count for the
+  // route's cluster, because the route's credentials may be on trial.
+  Task<NodeResult<>> connect_to_any(std::size_t addresses_max);
+
+  // Returns why clients cannot be served from this cluster, or an empty text.
+  Task<std::string> probe();
 
   // The next call goes to the broker that was used longest ago.  The connection stays open.
   void change_broker();
@@ -49,15 +56,14 @@ class SideChannel {
   std::chrono::milliseconds timeout() const { return kResponseTime * slowness_; }
   void choose_broker();
   void drop_connection();
-  Task<NodeResult<>> connect(NodeAddress address);
+  Task<NodeResult<>> open(NodeAddress address);
   LinkError failed(const NodeError& why);
 
   const RoutePtr route_;
   ConnectAttempt attempt_;
   std::shared_ptr<NodeConnection> connection_;
   std::vector<SideBroker> rotation_;  // The current one is the last, and has its connection in connection_.
-  std::map<NodeId, NodeAddress> brokers_;
-  int slowness_ = 1;
+  int slowness_;
 };
 
 }  // namespace muir::server

@@ -11,6 +11,7 @@
 #include "server/config/files/config_text.h"
 #include "server/proxy/tenants/owner_rounds.h"
 #include "server/runtime/log.h"
+#include "server/transport/remote_cluster.h"
 #include "wire/base/backoff.h"
 
 namespace muir::server {
@@ -73,7 +74,11 @@ class TenantKeeper {
     std::vector<GatedTenant> tenants;
   };
 
-  TenantKeeper(Pool& pool, Orders orders) : pool_(pool), orders_(std::move(orders)), thread_([this] { run(); }) {}
+  TenantKeeper(Pool& pool, Orders orders)
+      : pool_(pool),
+        remote_(std::make_shared<RemoteCluster>(RemoteCluster::Settings{orders.route.bootstrap_servers})),
+        orders_(std::move(orders)),
+        thread_([this] { run(); }) {}
 
   ~TenantKeeper() {
     {
@@ -121,7 +126,7 @@ class TenantKeeper {
                         {.client_id = "muir-proxy-tenants",
                          .setup_timeout = kKeeperTimeout,
                          .login_timeout = kKeeperTimeout,
-                         .foreign_cluster_id = ""});
+                         .remote = remote_});
     if (route.writes_proxy_header) dialer.write_proxy_headers();
     operations::ClusterConnection cluster(servers_of(route), dialer, {.timeout = kKeeperTimeout});
     show_dialer(&dialer);
@@ -161,6 +166,7 @@ class TenantKeeper {
   }
 
   Pool& pool_;
+  const std::shared_ptr<RemoteCluster> remote_;
   std::mutex mutex_;
   std::condition_variable changed_;
   std::optional<Orders> orders_;  // Those that the thread has not taken yet.

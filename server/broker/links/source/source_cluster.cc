@@ -7,6 +7,7 @@
 #include "server/metadata/calls/kafka_probe.h"
 #include "server/metadata/calls/link_json.h"
 #include "server/transport/client_tls.h"
+#include "server/transport/remote_cluster.h"
 #include "server/transport/tokens/token_login.h"
 #include "wire/base/task_group.h"
 #include "wire/schema/api_versions_request.h"
@@ -124,19 +125,20 @@ Task<LinkResult<std::shared_ptr<SourceCluster>>> SourceCluster::open(Shard& shar
   const auto load = [&settings] { return load_source_security(*settings); };
   const auto security = co_await pool.run(load);
   if (!security) co_return security.error();
+  const RemoteCluster::Settings known{
+      .bootstrap_servers = settings->bootstrap, .id = link.source_cluster_id, .keeps_to_a_broker = true};
   const NodeDialer::Settings dialing{.client_id = "muir-link-" + link.name,
                                      .setup_timeout = kTimeout / 3,
                                      .login_timeout = kTimeout * 2 / 3,
-                                     .foreign_cluster_id = link.source_cluster_id};
+                                     .remote = std::make_shared<RemoteCluster>(known)};
   co_return std::make_shared<SourceCluster>(NodeDialer(shard, &pool, *security, dialing), std::move(*settings),
-                                            std::move(link.source_cluster_id));
+                                            dialing.remote);
 }
 
-SourceCluster::SourceCluster(const NodeDialer& dialer, LinkSettings settings, std::string cluster_id)
+SourceCluster::SourceCluster(const NodeDialer& dialer, LinkSettings settings, std::shared_ptr<RemoteCluster> cluster)
     : dialer_(dialer),
       settings_(std::move(settings)),
-      expected_cluster_id_(std::move(cluster_id)),
-      addresses_(settings_.bootstrap),
+      cluster_(std::move(cluster)),
       turn_end_(dialer_.shard().clock().now() + kBrokerTurn) {}
 
 void SourceCluster::close() {
@@ -153,34 +155,6 @@ std::shared_ptr<SourceCluster::Lane> SourceCluster::lane_to(const NodeAddress& a
   return lanes_.emplace(key, std::make_shared<Lane>(dialer_, address))->second;
 }
 
-void SourceCluster::try_last(const NodeAddress& address) {
-  const auto found = std::ranges::find(addresses_, address);
-  if (found != addresses_.end()) std::rotate(found, found + 1, addresses_.end());
-}
-
-// Advertised addresses come first, because the bootstrap address may be that of a broker that has stopped.
-void SourceCluster::follow_brokers() {
-  std::map<std::string, NodeAddress> left;
-  for (const auto& [id, address] : layout_.brokers) left.emplace(address.to_string(), address);
-  std::erase_if(addresses_, [&left](const NodeAddress& one) { return left.erase(one.to_string()) == 0; });
-  for (const auto& [text, address] : left) addresses_.push_back(address);
-  if (const Instant now = dialer_.shard().clock().now(); now >= turn_end_) {
-    try_last(addresses_.front());
-    turn_end_ = now + kBrokerTurn;
-  }
-  for (const NodeAddress& address : settings_.bootstrap)
-    if (std::ranges::count(addresses_, address) == 0) addresses_.push_back(address);
-  std::erase_if(lanes_, [this](const auto& one) {
-    return one.second->calls == 0 && std::ranges::count(addresses_, one.second->client.address()) == 0;
-  });
-}
-
-LinkResult<> SourceCluster::check_cluster(const wire::MetadataResponse& response) const {
-  if (expected_cluster_id_.empty() || response.cluster_id == expected_cluster_id_) return {};
-  return LinkError{fmt::format("The source has the cluster id {}, but the link was created for the cluster {}.",
-                               printable_source_text(response.cluster_id.value_or("null")), expected_cluster_id_)};
-}
-
 Task<LinkResult<ResponseFrame>> SourceCluster::exchange_at(NodeAddress address, MessagePair messages,
                                                            std::optional<std::int16_t> version_max,
                                                            milliseconds timeout) {
@@ -189,10 +163,10 @@ Task<LinkResult<ResponseFrame>> SourceCluster::exchange_at(NodeAddress address, 
   ++lane->calls;
   auto frame = co_await lane->client.exchange(messages, timeout, version_max);
   --lane->calls;
+  const bool has_failed = !frame && frame.error().code != NodeErrc::unsupported_request;
+  cluster_->note(address, has_failed ? frame.error() : NodeResult<>(), dialer_.shard().clock().now());
   if (frame) co_return std::move(*frame);
-  const LinkError error = source_failure(frame.error());
-  if (!error.is_final) try_last(address);
-  co_return error;
+  co_return source_failure(frame.error());
 }
 
 Task<LinkResult<ResponseFrame>> SourceCluster::exchange(NodeId node, MessagePair messages,
@@ -200,7 +174,8 @@ Task<LinkResult<ResponseFrame>> SourceCluster::exchange(NodeId node, MessagePair
   const auto self = shared_from_this();
   std::vector<NodeAddress> candidates;
   if (node == kNoNode) {
-    std::copy_n(addresses_.begin(), std::min(addresses_.size(), kAddressesPerCall), std::back_inserter(candidates));
+    candidates = cluster_->candidates(dialer_.shard().clock().now());
+    candidates.resize(std::min(candidates.size(), kAddressesPerCall));
   } else if (const NodeAddress* const address = layout_.address_of(node)) {
     candidates.push_back(*address);
   }
@@ -234,12 +209,19 @@ Task<LinkResult<>> SourceCluster::read_layout(NodeId node, const std::vector<std
   const wire::MetadataRequest request = metadata_request(topics);
   const auto received = co_await call<wire::MetadataResponse>(node, request);
   if (!received) co_return received.error();
-  auto applied = check_cluster(received->message);
-  if (applied) applied = into.apply(received->message, topics);
-  if (!applied && node == kNoNode) try_last(addresses_.front());
-  if (!applied) co_return applied;
-  expected_cluster_id_ = into.cluster_id;
-  if (&into == &layout_) follow_brokers();
+  const Instant now = dialer_.shard().clock().now();
+  const NodeAddress first = cluster_->candidates(now).front();
+  const auto admitted = cluster_->admit(first, received->message);
+  const LinkResult<> applied = admitted ? into.apply(received->message, topics) : source_failure(admitted.error());
+  if (node != kNoNode) co_return applied;
+  if (!applied) cluster_->note(first, node_error(NodeErrc::malformed_response, applied.error().message), now);
+  if (now < turn_end_) co_return applied;
+  turn_end_ = now + kBrokerTurn;
+  cluster_->end_turn(first);
+  std::erase_if(lanes_, [this](const auto& one) {
+    const auto is_at_it = [&one](const auto& broker) { return broker.second == one.second->client.address(); };
+    return one.second->calls == 0 && std::ranges::none_of(layout_.brokers, is_at_it);
+  });
   co_return applied;
 }
 

@@ -36,7 +36,7 @@ class SourceCluster final : public ClusterClient, public std::enable_shared_from
   // Loads the stores and the login on `pool`, and makes no connection.
   static Task<LinkResult<std::shared_ptr<SourceCluster>>> open(Shard& shard, Pool& pool, LinkRecord link);
 
-  SourceCluster(const NodeDialer& dialer, LinkSettings settings, std::string cluster_id);
+  SourceCluster(const NodeDialer& dialer, LinkSettings settings, std::shared_ptr<RemoteCluster> cluster);
 
   // Fails all calls, also later ones.  Their callers may be resumed before it returns.
   void close();
@@ -109,16 +109,12 @@ class SourceCluster final : public ClusterClient, public std::enable_shared_from
                                               std::optional<std::int16_t> version_max,
                                               std::chrono::milliseconds timeout);
   std::shared_ptr<Lane> lane_to(const NodeAddress& address);
-  void try_last(const NodeAddress& address);
-  void follow_brokers();
-  LinkResult<> check_cluster(const wire::MetadataResponse& response) const;
 
   NodeDialer dialer_;
   const LinkSettings settings_;
-  std::string expected_cluster_id_;
+  const std::shared_ptr<RemoteCluster> cluster_;
   SourceLayout layout_;
   std::multimap<std::string, std::shared_ptr<Lane>> lanes_;  // By address.
-  std::vector<NodeAddress> addresses_;  // A call to any node tries them in this order.  Never empty.
   Instant turn_end_;
   bool is_closed_ = false;
   bool has_shown_clock_ = false;
