@@ -7,6 +7,7 @@
 
 #include "server/request/requested_changes.h"
 #include "server/tenancy/tenant/translation.h"
+#include "wire/schema/registry.h"
 
 namespace muir::server {
 namespace {

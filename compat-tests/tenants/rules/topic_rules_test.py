@@ -8,7 +8,7 @@ from typing import Any
 from harness.broker_process import START_SECONDS_MAX, Broker
 from harness.proxy_process import Proxy, ProxyRefusal, Settings
 from harness.share_member import REJECT, Member, configure_group, join
-from harness.tenants.belongings import ANY_ACL, BROKER, acl, first_heartbeat, produce, topic
+from harness.tenants.belongings import ANY_ACL, BROKER, GROUP, acl, first_heartbeat, produce, topic
 from tenants.rules.rules_case import APPEND, DELETE, SET, SUBTRACT, RulesCase, resource
 
 DAY = "86400000"
@@ -116,6 +116,18 @@ class WithDeadLetters(EveryPath):
 class OfTenant(EveryPath):
     def test_replicas(self) -> None:
         self.assert_violates("topic.max.replication.factor=1", self.create("copies", replication_factor=2))
+
+    def test_a_group_has_a_limited_number_of_settings(self) -> None:
+        result = self.alter("group", {f"key{number}": "1" for number in range(201)}, SET, GROUP)
+        self.assertEqual((result.error_code, "200 settings" in result.error_message), ("INVALID_CONFIG", True), result)
+
+    def test_a_topology_cannot_set_a_key_of_the_operator(self) -> None:
+        self.assert_done(self.create("input"))
+        self.client.must("FindCoordinator", coordinator_keys=["large"])
+        request = first_heartbeat("StreamsGroup", "large", "input")
+        changelog = {"name": "large", "topic_configs": [{"key": "preallocate", "value": "true"}]}
+        request["topology"]["subtopologies"][0]["state_changelog_topics"] = [changelog]
+        self.client.until(lambda response: "can set preallocate" in repr(response), "StreamsGroupHeartbeat", **request)
 
     def test_an_exception_of_the_operator_stays(self) -> None:
         self.operator.must("CreateTopics", topics=[topic("acme__old", retention_ms="-1")])

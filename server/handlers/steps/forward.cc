@@ -97,8 +97,7 @@ Task<void> until_published(RequestContext& ctx, Offset end, std::chrono::millise
 
 }  // namespace
 
-// The store of the tenants calls this on its own shard, after it has read all changes, with the tenant's users and
-// ACLs.
+// For a tenant, `state` has its users and ACLs, and its store has published all changes on the calling shard.
 bool RequestPermissions::hold_in(const MetadataImage& state) const {
   const Session& session = ctx_.session();
   if (session.tenant == nullptr && depends_on_proof(ctx_) && !removed_from_cluster(state, session).empty())

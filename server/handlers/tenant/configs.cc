@@ -85,8 +85,8 @@ ApiErrorView refusal_for(RequestContext& ctx, const Resource& resource) {
   }
 }
 
-using GrownResources =
-    std::map<ConfigResource, std::int64_t>;  // Each has the bytes of its settings before the request.
+// Each has the bytes of its settings before the request.
+using GrownResources = std::map<ConfigResource, std::int64_t>;
 
 // Applies the tenant's rules and limits to a topic or group.
 template <class Resource>

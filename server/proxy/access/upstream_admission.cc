@@ -107,7 +107,7 @@ Task<void> UpstreamAdmission::admit_settings(Request& request) {
 }
 
 // Only rules change a topology.  With the tenant's defaults, a change of them would reject the members of running
-// groups. Clients know only these two codes in this response.
+// groups.  Clients know only these two codes in this response.
 Task<ApiErrorView> UpstreamAdmission::admit_topology(std::span<StreamsTopic* const> internal_topics) {
   if (settings_ == nullptr) co_return ApiErrorView{};
   co_await look_up_inherited(false);
@@ -124,6 +124,9 @@ Task<ApiErrorView> UpstreamAdmission::admit_topology(std::span<StreamsTopic* con
     if (const auto refusal = TopicAdmission{rules, inherited_}.admit(topic))
       co_return ApiErrorView{ErrorCode::STREAMS_INVALID_TOPOLOGY,
                              ctx_.keep(fmt::format("Topic {:.300}: {}", internal->name, refusal->message))};
+    // The admission leaves out a key of the operator that repeats the inherited value.
+    std::erase_if(internal->topic_configs,
+                  [](const auto& one) { return forbidden_topic_setting(one.key, one.value).has_value(); });
     if (!rules.topic_policy) continue;
     if (topic.replication_factor > 0) internal->replication_factor = topic.replication_factor;
     internal->topic_configs.clear();
