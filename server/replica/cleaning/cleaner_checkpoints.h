@@ -26,6 +26,13 @@ class CleanerCheckpoints {
   // The log was cut at `offset`: nothing at or above it is clean.
   void truncate(const std::string& dir, const storage::PartitionName& name, Offset offset);
 
+  // Returns the number of entries.
+  std::size_t size() const {
+    std::size_t count = 0;
+    for (const auto& [dir, entries] : by_dir_) count += entries.size();
+    return count;
+  }
+
   // What the files are to say.  Removes the entries of logs that do not exist.
   using Exists = std::function<bool(const std::string& dir, const storage::PartitionName& name)>;
   OffsetsByDir to_write(const Exists& exists);

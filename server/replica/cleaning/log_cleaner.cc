@@ -18,6 +18,8 @@ namespace {
 using Progress = storage::CleaningRound::Progress;
 
 constexpr std::size_t kIoBufferBytesMin = 16 * 1024;
+constexpr std::size_t kEntriesWrittenPerRound = 64;  // Of the checkpoints, on average.
+constexpr std::int64_t kWaitingPauseMs = 1000;
 constexpr std::chrono::milliseconds kSleepLongest = std::chrono::hours{24 * 365};  // "Never" is too much for a clock.
 
 // What a round needs of its log.  On the log's shard.
@@ -141,6 +143,7 @@ Task<void> LogCleaner::stop() {
   is_stopping_ = true;
   wake();
   co_await tasks_.close();
+  if (unwritten_rounds_ > 0) co_await write_checkpoints();
 }
 
 // For `time`, or until somebody wakes it; false when it is time to stop.
@@ -176,7 +179,7 @@ Task<void> LogCleaner::delete_old_segments() {
   }
 }
 
-Task<std::vector<LogCleaner::Candidate>> LogCleaner::candidates_at_home(DuePartitions& due) {
+Task<std::vector<LogCleaner::Candidate>> LogCleaner::candidates_at_home(DuePartitions& due, std::int64_t soon_ms) {
   std::vector<Candidate> candidates;
   TurnBudget budget;
   for (const auto& partition : due.take(Shard::current()->clock().wall_ms())) {
@@ -187,7 +190,7 @@ Task<std::vector<LogCleaner::Candidate>> LogCleaner::candidates_at_home(DueParti
     // It would be chosen in every round and fail, and no other log would be cleaned.
     const bool lacks_key = log.encryption() != nullptr && !log.encryption()->has_key();
     if (lacks_key || copies_compacted_records(*partition)) {
-      due.remind(id.key);
+      due.remind(id.key, soon_ms);
       continue;
     }
     candidates.push_back(candidate_of(*partition));
@@ -249,15 +252,22 @@ Task<bool> LogCleaner::compact_now(PartitionKey key, Offset end) {
 Task<std::vector<LogCleaner::Candidate>> LogCleaner::collect() {
   std::vector<Candidate> all;
   for (std::size_t shard = 0; shard < replicas_.shards().size(); ++shard) {
-    auto some = co_await call(*replicas_.shards()[shard], [&] { return candidates_at_home(due_for_cleaning_[shard]); });
+    const auto there = [&, soon = soon_ms()] { return candidates_at_home(due_for_cleaning_[shard], soon); };
+    auto some = co_await call(*replicas_.shards()[shard], there);
     std::ranges::move(some, std::back_inserter(all));
   }
   visits_ += all.size();
   co_return all;
 }
 
-void LogCleaner::examine_again(const Candidate& candidate) {
-  due_for_cleaning_[replicas_.shard_index(candidate.key)].remind(candidate.key);
+// Returns when to examine a log again that only waits.  While others wait for cleaning, that is not before each round.
+std::int64_t LogCleaner::soon_ms() const {
+  if (queue_.empty()) return DuePartitions::kNextRound;
+  return shard_.clock().wall_ms() + std::min<std::int64_t>(config_->log_cleaner_backoff_ms.count(), kWaitingPauseMs);
+}
+
+void LogCleaner::examine_again(const PartitionKey& key, std::int64_t wall_ms) {
+  due_for_cleaning_[replicas_.shard_index(key)].remind(key, wall_ms);
 }
 
 Task<void> LogCleaner::judge(Candidate& candidate) {
@@ -275,46 +285,59 @@ Task<void> LogCleaner::judge(Candidate& candidate) {
   if (timestamps) candidate.delay_ms = storage::compaction_delay_ms(config, *timestamps, now_ms);
 }
 
-Task<std::optional<LogCleaner::Candidate>> LogCleaner::choose() {
-  const auto turn = co_await choosing_.turn();
-  co_await load_checkpoints();
+// Updates the queue, and adds the logs that are worth cleaning to `examined`.
+Task<void> LogCleaner::examine_due_logs(std::unordered_map<PartitionKey, Candidate>& examined) {
   auto candidates = co_await collect();
-  std::optional<Candidate> filthiest;
-  Instant first_place = Instant::max();
-  std::int64_t delay_ms_max = 0;
   TurnBudget budget;
   for (Candidate& candidate : candidates) {
     if (budget.is_spent(1)) co_await budget.next();
+    const PartitionKey key = candidate.key;
+    const std::string& topic = candidate.name.topic;
+    queue_.remove(key);
     hosted_[candidate.dir].insert(candidate.name);
     if (candidate.truncated_to) checkpoints_.truncate(candidate.dir, candidate.name, *candidate.truncated_to);
-    const auto failed = uncleanable_.find(candidate.key);
+    const auto failed = uncleanable_.find(key);
     const bool is_paused = failed != uncleanable_.end() && shard_.clock().now() < failed->second.retry_at;
     if (is_paused) troubles().report(Job::compaction, subject_of_cleaning(candidate.name), "");
-    if (is_paused || in_progress_.contains(candidate.key)) {
-      examine_again(candidate);
+    if (is_paused || in_progress_.contains(key)) {
+      examine_again(key, is_paused ? soon_ms() : DuePartitions::kNextRound);
       continue;
     }
     co_await judge(candidate);
-    delay_ms_max = std::max(delay_ms_max, candidate.delay_ms);
-    const bool is_worth = storage::is_worth_cleaning(candidate.dirt, candidate.log.config, candidate.delay_ms);
-    if (is_worth || ripens_with_time(candidate.log, candidate.offsets.first_dirty)) examine_again(candidate);
-    if (!is_worth) continue;
-    const auto place = turns_.place_of(candidate.name.topic, shard_.clock().now());
-    if (!place || *place > first_place) continue;
-    if (!filthiest || *place < first_place || filthiest->dirt.ratio() < candidate.dirt.ratio())
-      filthiest = std::move(candidate);
-    first_place = *place;
+    if (ripens_with_time(candidate.log, candidate.offsets.first_dirty)) examine_again(key, soon_ms());
+    if (!storage::is_worth_cleaning(candidate.dirt, candidate.log.config, candidate.delay_ms)) continue;
+    CleaningQueue::Entry entry{turns_.tenant_of(topic), topic, candidate.dirt.ratio()};
+    if (candidate.delay_ms > 0) entry.overdue_since_ms = shard_.clock().wall_ms() - candidate.delay_ms;
+    queue_.add(key, std::move(entry));
+    examined.insert_or_assign(key, std::move(candidate));
+  }
+}
+
+// A log that has waited in the queue is examined once more: it may be deleted, or no longer be compacted.
+Task<std::optional<LogCleaner::Candidate>> LogCleaner::choose() {
+  const auto turn = co_await choosing_.turn();
+  co_await load_checkpoints();
+  std::unordered_map<PartitionKey, Candidate> examined;
+  std::optional<Candidate> filthiest;
+  while (!filthiest) {
+    co_await examine_due_logs(examined);
+    set_level(Level::cleaner_delay_seconds, queue_.delay_ms_max(shard_.clock().wall_ms()) / 1000);
+    const auto key = queue_.next(turns_, shard_.clock().now());
+    if (!key) break;
+    queue_.remove(*key);
+    examine_again(*key);
+    if (auto node = examined.extract(*key)) filthiest = std::move(node.mapped());
   }
   if (!filthiest) turns_.reset_order(shard_.clock().now());
   if (filthiest) in_progress_.insert(filthiest->key);
   set_level(Level::cleaner_dirty_percent, filthiest ? static_cast<std::int64_t>(100 * filthiest->dirt.ratio()) : 0);
-  set_level(Level::cleaner_delay_seconds, delay_ms_max / 1000);
   set_level(Level::cleaner_ran_at_ms, shard_.clock().wall_ms());
   co_return filthiest;
 }
 
 Task<bool> LogCleaner::clean_filthiest() {
   auto chosen = co_await choose();
+  if (!chosen && unwritten_rounds_ > 0) co_await write_checkpoints();
   if (!chosen) co_return false;
   const PartitionKey key = chosen->key;
   const bool cleaned = co_await clean(std::move(*chosen));
@@ -350,7 +373,8 @@ Task<bool> LogCleaner::clean(Candidate candidate) {
   if (uncleanable_.erase(candidate.key) > 0) publish_uncleanable();
   troubles().clear(Job::compaction, subject_of_cleaning(candidate.name));
   checkpoints_.set(candidate.dir, candidate.name, candidate.key.topic_id, round.end_offset());
-  co_await write_checkpoints();
+  // A crash only repeats the rounds that are not written.
+  if (++unwritten_rounds_ >= checkpoints_.size() / kEntriesWrittenPerRound) co_await write_checkpoints();
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(shard_.clock().now() - began);
   const auto& stats = round.stats();
   const auto recopy_percent = 100 * stats.bytes_written / std::max<std::uint64_t>(stats.bytes_read, 1);
@@ -481,6 +505,7 @@ Task<void> LogCleaner::drop_deleted(std::vector<std::string> log_directories) {
 // During the start, the LogManager has logs that are not hosted yet.
 Task<void> LogCleaner::write_checkpoints() {
   const auto turn = co_await writing_.turn();
+  unwritten_rounds_ = 0;
   OffsetsByDir offsets = checkpoints_.to_write([this](const std::string& dir, const storage::PartitionName& name) {
     return hosted_[dir].contains(name) || logs_.knows_log(dir, name);
   });

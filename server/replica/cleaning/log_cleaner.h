@@ -11,6 +11,7 @@
 
 #include "server/config/broker_config.h"
 #include "server/replica/cleaning/cleaner_checkpoints.h"
+#include "server/replica/cleaning/cleaning_queue.h"
 #include "server/replica/cleaning/due_partitions.h"
 #include "server/replica/partitions/hosted_replicas.h"
 #include "server/runtime/pool.h"
@@ -77,11 +78,13 @@ class LogCleaner {
     std::int64_t delay_ms = 0;
   };
 
-  static Task<std::vector<Candidate>> candidates_at_home(DuePartitions& due);
+  static Task<std::vector<Candidate>> candidates_at_home(DuePartitions& due, std::int64_t soon_ms);
   static Candidate candidate_of(Partition& partition);
   static Task<Result<Candidate>> close_segments_at_home(Partition& partition, Offset end);
   Task<std::vector<Candidate>> collect();
-  void examine_again(const Candidate& candidate);
+  std::int64_t soon_ms() const;
+  void examine_again(const PartitionKey& key, std::int64_t wall_ms = DuePartitions::kNextRound);
+  Task<void> examine_due_logs(std::unordered_map<PartitionKey, Candidate>& examined);
   Task<std::optional<Candidate>> choose();
   Task<void> judge(Candidate& candidate);
   Task<void> load_checkpoints();
@@ -105,9 +108,11 @@ class LogCleaner {
   TaskGroup tasks_;
   storage::CleanerThrottle throttle_;
   CleanerTurns turns_;
+  CleaningQueue queue_;
   CleanerCheckpoints checkpoints_;
-  storage::AppendQueue choosing_;  // One at a time, so that two do not take the same log.
-  storage::AppendQueue writing_;   // Of checkpoints: an older one must not replace a newer.
+  std::size_t unwritten_rounds_ = 0;  // Those since the checkpoints were last written.
+  storage::AppendQueue choosing_;     // One at a time, so that two do not take the same log.
+  storage::AppendQueue writing_;      // Of checkpoints: an older one must not replace a newer.
   std::map<std::string, std::set<storage::PartitionName>> hosted_;  // The compacted logs that were seen, by directory.
   std::vector<DuePartitions> due_for_cleaning_;   // By shard; used by the holder of the turn of choosing_.
   std::vector<DuePartitions> due_for_retention_;  // By shard, touched there.

@@ -203,6 +203,31 @@ TEST_F(LogCleanerTest, ExaminesOnlyTheLogsThatHaveChanged) {
   EXPECT_EQ(cleaner->visits(), visits + 1);
 }
 
+TEST_F(LogCleanerTest, DoesNotExamineAllWaitingLogsForEachRound) {
+  constexpr int kLogs = 200;
+  compacted.max_compaction_lag_ms = 1'000'000;
+  for (int index = 0; index < kLogs; ++index) put(open_compacted(index), 12);
+
+  int rounds = 0;
+  while (clean()) ++rounds;
+
+  EXPECT_EQ(rounds, kLogs);
+  EXPECT_LE(cleaner->visits(), 5u * kLogs);
+  EXPECT_TRUE(checkpoint().starts_with("0\n200\n"));
+}
+
+TEST_F(LogCleanerTest, LeavesAWaitingLogAloneThatIsNoLongerCompacted) {
+  const auto first = open_compacted(0), second = open_compacted(1);
+  for (const auto& partition : {first, second}) put(partition, 12), roll(partition);
+  const auto before = second->log().size_bytes();
+  ASSERT_TRUE(clean());
+
+  second->log().set_config({});
+
+  EXPECT_FALSE(clean());
+  EXPECT_EQ(second->log().size_bytes(), before);
+}
+
 TEST_F(LogCleanerTest, CleansAnIdleLogWhenItsRecordsAreOldEnough) {
   compacted.min_compaction_lag_ms = 10'000;
   put(open_compacted(0), 12);

@@ -11,6 +11,11 @@ std::shared_ptr<const Tenant> CleanerTurns::owner_of(std::string_view topic) con
   return tenants == nullptr ? nullptr : tenants->owner_of(topic);
 }
 
+std::string CleanerTurns::tenant_of(std::string_view topic) const {
+  const auto tenant = tenants_ == nullptr ? nullptr : owner_of(topic);
+  return tenant ? tenant->name() : "";
+}
+
 std::optional<Instant> CleanerTurns::place_of(std::string_view topic, Instant now) const {
   if (next_turns_.empty()) return Instant::min();
   const auto tenant = owner_of(topic);

@@ -23,6 +23,9 @@ class CleanerTurns {
   // Without this call all logs have the same place.  `tenants` lives until the cleaner has stopped.
   void serve_tenants(const TenantCache& tenants) { tenants_ = &tenants; }
 
+  // Returns the name of a topic's tenant, which is empty for the operator.
+  std::string tenant_of(std::string_view topic) const;
+
   // Returns the place of a topic's logs in the order, the lowest first, or nothing while its tenant pauses.
   std::optional<Instant> place_of(std::string_view topic, Instant now) const;
 
