@@ -3,6 +3,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -33,6 +34,10 @@ struct HttpResponse {
   std::string body;
   std::vector<std::pair<std::string, std::string>> headers;  // Never text from a client.
   std::shared_ptr<const void> held = {};                     // Released when the response is sent, on the same thread.
+
+  // If set, it replaces `body` in the response to a scrape.  Each call passes the same text to the sink, in pieces.
+  using Sink = std::function<void(std::string_view)>;
+  std::function<void(const Sink&)> write_body = {};
 };
 
 // Responds to a request.  It may block, and several threads call it at the same time.

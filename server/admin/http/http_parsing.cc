@@ -95,10 +95,12 @@ HttpRequestParser::State HttpRequestParser::finish() {
 }
 
 std::string header_of(const HttpResponse& response, bool keeps_alive) {
+  std::size_t body_bytes = response.body.size();
+  if (response.write_body) response.write_body([&body_bytes](std::string_view piece) { body_bytes += piece.size(); });
   const auto reason = http::obsolete_reason(static_cast<http::status>(response.status));
   std::string header = fmt::format("HTTP/1.1 {} {}\r\n", response.status, std::string_view(reason));
   if (response.status != static_cast<int>(http::status::no_content))
-    header += fmt::format("Content-Type: {}\r\nContent-Length: {}\r\n", response.content_type, response.body.size());
+    header += fmt::format("Content-Type: {}\r\nContent-Length: {}\r\n", response.content_type, body_bytes);
   header +=
       "Content-Security-Policy: default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'\r\n"
       "X-Content-Type-Options: nosniff\r\n"

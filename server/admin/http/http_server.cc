@@ -15,9 +15,9 @@
 
 #include "server/admin/http/client_address.h"
 #include "server/admin/http/http_stream.h"
+#include "server/admin/http/response_body.h"
 #include "server/runtime/log.h"
 #include "server/runtime/printed_address.h"
-#include "wire/record/compression.h"
 
 namespace muir::server {
 namespace {
@@ -40,19 +40,6 @@ HttpResponse refusal_of(State state) {
 HttpResponse response_to(const std::exception& failure) {
   log_error("Failed to respond on the admin listener", field("error", failure.what()));
   return {.status = 500, .body = "The request failed; see the log.\n"};
-}
-
-// Only scrapes are compressed.  Other responses can have secrets beside text from clients, which their size would
-// reveal.
-void compress_scrape(const ReceivedRequest& received, HttpResponse& response) {
-  constexpr int kFastestLevel = 1;
-  if (!received.request.is_scrape() || response.status != 200) return;
-  response.headers.emplace_back("Vary", "Accept-Encoding");
-  if (!received.accepts_gzip) return;
-  OwnedBytes compressed;
-  if (!wire::compress({wire::CompressionType::gzip, kFastestLevel}, as_bytes(response.body), compressed)) return;
-  response.body = std::string(as_text(compressed));
-  response.headers.emplace_back("Content-Encoding", "gzip");
 }
 
 // Ends the connection so that closing it also discards the bytes that the client has not received.
@@ -211,7 +198,7 @@ bool HttpServer::serve_request(Connection& connection, HttpStream& stream, std::
   connection.waits_since = Time::now();
   const auto sent_by = Time::now() + kResponseTimeMax;
   if (!stream.write(header_of(response, received.keeps_alive), sent_by)) return false;
-  if (wants_body && !stream.write(response.body, sent_by)) return false;
+  if (wants_body && !send_body(stream, response, sent_by)) return false;
   response = {};
   if (!received.keeps_alive) stream.finish(Time::now() + kFinishTimeMax);
   return received.keeps_alive;

@@ -10,6 +10,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "wire/record/compression.h"
+
 namespace muir::server {
 namespace {
 
@@ -62,6 +64,28 @@ TEST_F(HttpServerTest, DecodesPipelinedRequests) {
            "GET /a/d?k= HTTP/1.0\r\n\r\n"));
   EXPECT_NE(responses.find("\r\n\r\n<b/c ,2{}>HTTP/1.1 200"), std::string::npos) << responses;
   EXPECT_TRUE(responses.ends_with("Connection: close\r\n\r\n<d>")) << responses;
+}
+
+TEST_F(HttpServerTest, SendsAScrapeThatIsWrittenInPieces) {
+  const auto write_body = [](const HttpResponse::Sink& sink) {
+    for (int line = 0; line < 100'000; ++line) sink(std::to_string(line) + "\n");
+  };
+  std::string text;
+  write_body([&text](std::string_view piece) { text += piece; });
+  start([&](const HttpRequest&) { return HttpResponse{.write_body = write_body}; });
+  const auto body_with = [this](const std::string& headers) {
+    const std::string response = read_and_close(send("GET /metrics HTTP/1.0\r\n" + headers + "\r\n"));
+    std::string body = response.substr(response.find("\r\n\r\n") + 4);
+    EXPECT_NE(response.find("Content-Length: " + std::to_string(body.size()) + "\r\n"), std::string::npos);
+    return body;
+  };
+
+  EXPECT_EQ(body_with(""), text);
+  const std::string compressed = body_with("Accept-Encoding: gzip\r\n");
+  wire::Decompressor decompressor;
+  const auto plain = decompressor.read_all(wire::CompressionType::gzip, as_bytes(compressed), text.size());
+  ASSERT_TRUE(plain);
+  EXPECT_EQ(as_text(*plain), text);
 }
 
 TEST_F(HttpServerTest, SurvivesAHandlerThatThrows) {

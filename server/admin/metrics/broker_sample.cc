@@ -171,12 +171,17 @@ class GroupSampler {
   // Returns how many it has copied.
   std::size_t add_offsets(const std::string& group_id, const OffsetTable::Topics& topics) {
     GroupSample& group = sample_.groups[group_id];
+    std::size_t count = 0;
     for (const auto& [topic, partitions] : topics) {
       if (view_ != nullptr && !view_->shows_topic(topic)) continue;
       if (!has_room(partitions.size(), group_id.size() + topic.size())) break;
-      for (const auto& [partition, committed] : partitions) group.offsets[{topic, partition}] = committed.offset;
+      auto& offsets = group.offsets[topic];
+      offsets.clear();
+      offsets.reserve(partitions.size());
+      for (const auto& [partition, committed] : partitions) offsets.emplace_back(partition, committed.offset);
+      count += partitions.size();
     }
-    return group.offsets.size();
+    return count;
   }
 
   BrokerSample& sample_;
@@ -192,12 +197,16 @@ std::map<NodeId, std::set<TopicAndPartition>> find_unknown_ends(const MetadataIm
   }
   std::map<NodeId, std::set<TopicAndPartition>> unknown;
   for (const auto& [group_id, group] : sample.groups) {
-    for (const auto& [key, offset] : group.offsets) {
-      const TopicImage* const topic = image.topics.find(StoredTopicView(key.first));
-      const PartitionRegistration* const partition =
-          topic == nullptr ? nullptr : topic->partition(PartitionId{key.second});
-      if (partition != nullptr && partition->has_leader() && !sample.high_watermarks.contains(key))
-        unknown[partition->leader].insert(key);
+    for (const auto& [name, offsets] : group.offsets) {
+      const TopicImage* const topic = image.topics.find(StoredTopicView(name));
+      if (topic == nullptr) continue;
+      TopicAndPartition key{name, 0};
+      for (const auto& [index, offset] : offsets) {
+        key.second = index;
+        const PartitionRegistration* const partition = topic->partition(PartitionId{index});
+        if (partition != nullptr && partition->has_leader() && !sample.high_watermarks.contains(key))
+          unknown[partition->leader].insert(key);
+      }
     }
   }
   return unknown;

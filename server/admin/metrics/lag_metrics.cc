@@ -1,5 +1,6 @@
 #include <algorithm>
-#include <map>
+#include <memory>
+#include <optional>
 
 #include <fmt/format.h>
 
@@ -47,47 +48,59 @@ void write_offsets(Exposition& out, const BrokerSample& broker) {
   }
 }
 
-void write_groups(Exposition& out, const BrokerSample& broker, SeriesDetail detail) {
-  const bool has_partitions = detail == SeriesDetail::partitions;
-  auto& members = out.gauge("kafka_consumergroup_members", "Members of a group.");
-  auto& offsets = out.gauge("kafka_consumergroup_current_offset", "The committed offset of a group.");
-  auto& offset_sums = out.gauge("kafka_consumergroup_current_offset_sum", "The sum of a group's offsets in a topic.");
-  auto& lags = out.gauge("kafka_consumergroup_lag", "Records between the committed offset and the high watermark.");
-  auto& lag_sums = out.gauge("kafka_consumergroup_lag_sum", "The sum of a group's lags in a topic.");
+// Returns the value of one committed offset in a series, or nothing if it has none.
+using OffsetValue = std::optional<std::int64_t> (*)(const BrokerSample&, const TopicAndPartition&, std::int64_t offset);
+
+std::optional<std::int64_t> offset_of(const BrokerSample&, const TopicAndPartition&, std::int64_t offset) {
+  return offset;
+}
+
+std::optional<std::int64_t> lag_of(const BrokerSample& broker, const TopicAndPartition& key, std::int64_t offset) {
+  const auto end = broker.high_watermarks.find(key);
+  if (offset < 0 || end == broker.high_watermarks.end()) return std::nullopt;
+  return end->second > offset ? end->second - offset : 0;
+}
+
+// Adds a series for each partition of each group, or one for each topic with the sum of the values from 0 on.
+void add_series(Exposition::Family& family, const BrokerSample& broker, OffsetValue value_of, SeriesDetail detail) {
   for (const auto& [group_id, group] : broker.groups) {
-    const Labels of_group{{"consumergroup", group_id}};
-    members.add(of_group, group.members);
-    std::map<std::string_view, double> offset_sum, lag_sum;  // Clients commit any number: integers could overflow.
-    for (const auto& [key, offset] : group.offsets) {
-      Labels labels;
-      if (has_partitions) {
-        labels = of_group.with("topic", key.first).with("partition", fmt::to_string(key.second));
-        offsets.add(labels, offset);
+    for (const auto& [topic, offsets] : group.offsets) {
+      const Labels labels{{"consumergroup", group_id}, {"topic", topic}};
+      TopicAndPartition key{topic, 0};
+      std::optional<double> sum;  // Clients commit any number: integers could overflow.
+      for (const auto& [index, offset] : offsets) {
+        key.second = index;
+        const auto value = value_of(broker, key, offset);
+        if (value && detail == SeriesDetail::partitions)
+          family.add(labels.with("partition", fmt::to_string(index)), *value);
+        if (value && *value >= 0) sum = sum.value_or(0) + static_cast<double>(*value);
       }
-      const auto end = broker.high_watermarks.find(key);
-      if (offset < 0) continue;
-      offset_sum[key.first] += static_cast<double>(offset);
-      if (end == broker.high_watermarks.end()) continue;
-      const std::int64_t lag = end->second > offset ? end->second - offset : 0;
-      if (has_partitions) lags.add(labels, lag);
-      lag_sum[key.first] += static_cast<double>(lag);
+      if (sum && detail == SeriesDetail::topics) family.add(labels, *sum);
     }
-    for (const auto& [topic, sum] : offset_sum) offset_sums.add(of_group.with("topic", topic), sum);
-    for (const auto& [topic, sum] : lag_sum) lag_sums.add(of_group.with("topic", topic), sum);
   }
 }
 
 }  // namespace
 
-void write_offset_metrics(Exposition& out, const BrokerSample& broker, SeriesDetail detail) {
+void write_offset_metrics(Exposition& out, BrokerSample broker, SeriesDetail detail) {
   if (detail == SeriesDetail::partitions) write_offsets(out, broker);
-  write_groups(out, broker, detail);
+  auto& members = out.gauge("kafka_consumergroup_members", "Members of a group.");
+  for (const auto& [group_id, group] : broker.groups) members.add({{"consumergroup", group_id}}, group.members);
+  const auto kept = std::make_shared<const BrokerSample>(std::move(broker));
+  const auto gauge = [&](std::string_view name, std::string_view help, OffsetValue value_of, SeriesDetail unit) {
+    if (unit > detail) return static_cast<void>(out.gauge(name, help));
+    out.large_gauge(name, help, [=](Exposition::Family& family) { add_series(family, *kept, value_of, unit); });
+  };
+  gauge("kafka_consumergroup_current_offset", "The committed offset of a group.", offset_of, SeriesDetail::partitions);
+  gauge("kafka_consumergroup_current_offset_sum", "The sum of a group's offsets in a topic.", offset_of,
+        SeriesDetail::topics);
+  gauge("kafka_consumergroup_lag", "Records between the committed offset and the high watermark.", lag_of,
+        SeriesDetail::partitions);
+  gauge("kafka_consumergroup_lag_sum", "The sum of a group's lags in a topic.", lag_of, SeriesDetail::topics);
 }
 
-void write_lag_metrics(const Scrape& scrape) {
-  const Sample& sample = scrape.sample;
-  if (sample.is_controller) write_cluster(scrape.out, *sample.image, sample.quorum.is_active_controller, scrape.detail);
-  if (sample.broker) write_offset_metrics(scrape.out, *sample.broker, scrape.detail);
+void write_cluster_metrics(const Scrape& scrape) {
+  write_cluster(scrape.out, *scrape.sample.image, scrape.sample.quorum.is_active_controller, scrape.detail);
 }
 
 }  // namespace muir::server

@@ -218,7 +218,8 @@ void MetricsCollector::write(Exposition& out, const auth::TlsContext* admin_tls)
   if (sources_.services.has<ProxyServices>())
     write_proxy_link_metrics(out, sources_.services.get<ProxyServices>().links, clock.now());
   write_certificate_metrics(out, sources_, admin_tls);
-  if (sample.image) write_lag_metrics(scrape);
+  if (sample.image && sample.is_controller) write_cluster_metrics(scrape);
+  if (sample.image && sample.broker) write_offset_metrics(out, std::move(*sample.broker), scrape.detail);
   if (wants_quota_metrics(out)) write_quota_metrics(out, read_quotas(sources_, sources_.services.quotas.scope(), {}));
   write_tiering_metrics(out, sources_);
   if (sample.image) write_link_metrics(out, sources_, *sample.image);

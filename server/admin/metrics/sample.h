@@ -59,7 +59,7 @@ using TopicAndPartition = std::pair<std::string, std::int32_t>;
 
 struct GroupSample {
   std::size_t members = 0;
-  std::map<TopicAndPartition, std::int64_t> offsets;
+  std::map<std::string, std::vector<std::pair<std::int32_t, std::int64_t>>> offsets;  // By topic, with the partition.
 };
 
 struct BrokerSample {

@@ -56,14 +56,15 @@ Task<void> sample_view(const MetricSources& sources, const TenantView& view, boo
 
 BrokerSample with_client_names(const Tenant& tenant, BrokerSample stored) {
   const auto name = [&tenant](std::string_view text) { return std::string(tenant.to_client(text)); };
-  const auto renamed = [&name](const std::map<TopicAndPartition, std::int64_t>& offsets) {
-    std::map<TopicAndPartition, std::int64_t> result;
-    for (const auto& [key, offset] : offsets) result[{name(key.first), key.second}] = offset;
-    return result;
-  };
-  BrokerSample result{.partitions = std::move(stored.partitions), .high_watermarks = renamed(stored.high_watermarks)};
+  BrokerSample result{.partitions = std::move(stored.partitions)};
+  for (const auto& [key, offset] : stored.high_watermarks)
+    result.high_watermarks[{name(key.first), key.second}] = offset;
   for (PartitionSample& partition : result.partitions) partition.topic = name(partition.topic);
-  for (const auto& [id, group] : stored.groups) result.groups[name(id)] = {group.members, renamed(group.offsets)};
+  for (auto& [id, group] : stored.groups) {
+    GroupSample& renamed = result.groups[name(id)];
+    renamed.members = group.members;
+    for (auto& [topic, offsets] : group.offsets) renamed.offsets[name(topic)] = std::move(offsets);
+  }
   return result;
 }
 
@@ -82,11 +83,12 @@ void scrape_topics_and_groups(const MetricSources& sources, const TenantView& vi
   write_topic_traffic(out, traffic, nullptr);
   out.gauge("muir_groups_truncated", "1 if groups are left out because their series are too large.",
             sample.broker.lacks_groups);
-  const BrokerSample broker = with_client_names(view.tenant, std::move(sample.broker));
+  BrokerSample broker = with_client_names(view.tenant, std::move(sample.broker));
   const SeriesDetail detail = series_detail_of(sources.services.config);
   // DescribeLogDirs has the sizes only for those who may describe the cluster.
   if (detail == SeriesDetail::partitions) write_partition_metrics(out, broker.partitions, view.shows_usage());
-  write_offset_metrics(out, broker, detail);
+  write_offset_metrics(out, std::move(broker), detail);
+  out.fill_large_gauges();  // Their size is limited, and their CPU time counts for the tenant.
 }
 
 }  // namespace

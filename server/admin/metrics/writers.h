@@ -83,12 +83,12 @@ void write_coordinator_metrics(const Scrape& scrape);
 void write_heap_metrics(const Scrape& scrape);
 void write_follower_metrics(const Scrape& scrape, const std::string& inter_broker_listener);
 void write_broker_metrics(const Scrape& scrape);
-void write_lag_metrics(const Scrape& scrape);
+void write_cluster_metrics(const Scrape& scrape);
 
-// The parts of the last two that tenants get too.  They write nothing but what they are given.  `total` may be null.
+// The parts that tenants get too.  They write nothing but what they are given.  `total` may be null.
 using TopicTraffic = std::vector<std::pair<std::string_view, const TopicMetrics*>>;
 void write_topic_traffic(Exposition& out, const TopicTraffic& topics, const TopicMetrics* total);
 void write_partition_metrics(Exposition& out, const std::vector<PartitionSample>& partitions, bool with_sizes = true);
-void write_offset_metrics(Exposition& out, const BrokerSample& broker, SeriesDetail detail);
+void write_offset_metrics(Exposition& out, BrokerSample broker, SeriesDetail detail);
 
 }  // namespace muir::server

@@ -63,6 +63,8 @@ HttpResponse StatusServer::respond_with_metrics(const HttpRequest& request) cons
   HttpResponse response = sources_.scrape(request);
   if (!port_.format || response.status != 200) return response;
   const auto current = ReporterFormat::from(sources_.settings());
+  if (const auto write_body = std::exchange(response.write_body, nullptr))
+    write_body([&response](std::string_view piece) { response.body += piece; });
   response.body = (current ? *current : *port_.format).convert(response.body);
   return response;
 }

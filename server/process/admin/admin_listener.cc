@@ -295,7 +295,8 @@ std::optional<HttpResponse> AdminListener::respond_to_health_check(const HttpReq
 
 HttpResponse AdminListener::scrape(const HttpRequest& request) {
   if (request.method != "GET") return only_get_is_allowed();
-  Exposition out(prefixes_in(request));
+  const auto exposition = std::make_shared<Exposition>(prefixes_in(request));
+  Exposition& out = *exposition;
   out.gauge("muir_build_info", "The version and the commit of Muir, and the version of Kafka which it follows.")
       .add({{"version", kVersion}, {"kafka_version", kKafkaVersion}, {"commit", kCommit}}, 1);
   if (services_.has<BrokerServices>()) {
@@ -309,7 +310,7 @@ HttpResponse AdminListener::scrape(const HttpRequest& request) {
     by_kind.add({{"kind", kind.name}}, std::ranges::count(current, &kind, &Trouble::kind));
   collector_.write(out, settings_.has_tls ? credentials_.get()->tls.get() : nullptr);
   if (services_.has<ClientTelemetry>()) services_.get<ClientTelemetry>().write(out, services_.clock.now());
-  return {.content_type = kMetricsContentType, .body = out.text()};
+  return {.content_type = kMetricsContentType, .write_body = std::bind_front(&Exposition::write_to, exposition)};
 }
 
 HttpResponse AdminListener::scrape_tenant(const HttpRequest& request, const Tenant& tenant, const auth::Subject& user) {

@@ -31,7 +31,12 @@ void Labels::add(std::string_view name, std::string_view value) {
 }
 
 void Exposition::Family::write(const Labels& labels, double value, std::string_view suffix) {
-  if (text_.empty()) return;
+  constexpr std::size_t kPieceBytes = 64 << 10;
+  if (!is_wanted_) return;
+  if (sink_ != nullptr && text_.size() >= kPieceBytes) {
+    (*sink_)(text_);
+    text_.clear();
+  }
   text_.append(name_).append(suffix);
   if (!labels.text().empty()) text_.append("{").append(labels.text()).append("}");
   if (std::isnan(value)) {
@@ -52,14 +57,38 @@ bool Exposition::wants(std::string_view prefix) const {
 Exposition::Family& Exposition::family(std::string_view name, std::string_view type, std::string_view help) {
   Family& family = families_.emplace_back();
   family.name_ = name;
-  if (prefixes_.empty() || std::ranges::any_of(prefixes_, [name](const auto& one) { return name.starts_with(one); }))
-    family.text_ = fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", name, help, type);
+  family.is_wanted_ =
+      prefixes_.empty() || std::ranges::any_of(prefixes_, [name](const auto& one) { return name.starts_with(one); });
+  if (family.is_wanted_) family.text_ = fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", name, help, type);
   return family;
+}
+
+void Exposition::large_gauge(std::string_view name, std::string_view help, std::function<void(Family&)> fill) {
+  Family& family = gauge(name, help);
+  if (family.is_wanted_) family.fill_ = std::move(fill);
+}
+
+void Exposition::fill_large_gauges() {
+  for (Family& family : families_)
+    if (family.fill_) std::exchange(family.fill_, nullptr)(family);
+}
+
+void Exposition::write_to(const Sink& sink) const {
+  for (const Family& family : families_) {
+    if (!family.fill_) {
+      sink(family.text_);
+      continue;
+    }
+    Family large = family;
+    large.sink_ = &sink;
+    family.fill_(large);
+    sink(large.text_);
+  }
 }
 
 std::string Exposition::text() const {
   std::string text;
-  for (const Family& family : families_) text += family.text_;
+  write_to([&text](std::string_view piece) { text += piece; });
   return text;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <initializer_list>
 #include <string>
 #include <string_view>
@@ -28,6 +29,8 @@ class Labels {
 // Writes metrics in the text format of Prometheus.  Owner: one scrape.
 class Exposition {
  public:
+  using Sink = std::function<void(std::string_view)>;
+
   // The series of one name.  The reference stays valid as long as the Exposition.
   class Family {
    public:
@@ -41,7 +44,10 @@ class Exposition {
     void write(const Labels& labels, double value, std::string_view suffix);
 
     std::string name_;
-    std::string text_;  // Empty if the name is not wanted.
+    std::string text_;
+    bool is_wanted_ = false;
+    std::function<void(Family&)> fill_;  // Of a large family.
+    const Sink* sink_ = nullptr;         // Takes the text in pieces while `fill_` runs.
   };
 
   // Only names that begin with one of `prefixes` are written, or all if there are none.
@@ -65,6 +71,13 @@ class Exposition {
     counter(name, help).add({}, value);
   }
 
+  // Declares a gauge whose text may be too large for memory.  `fill` adds its series in each call of write_to().
+  void large_gauge(std::string_view name, std::string_view help, std::function<void(Family&)> fill);
+  // Adds the series of the large gauges now.
+  void fill_large_gauges();
+
+  // Passes the whole text to `sink`, in pieces.
+  void write_to(const Sink& sink) const;
   std::string text() const;
 
  private:

@@ -30,5 +30,22 @@ TEST(Exposition, WritesOnlyWantedNames) {
   EXPECT_FALSE(out.wants("muir_"));
 }
 
+TEST(Exposition, WritesALargeGaugeInPieces) {
+  Exposition out;
+  out.large_gauge("large", "Many series.", [](Exposition::Family& family) {
+    for (int series = 0; series < 100'000; ++series) family.add({{"n", std::to_string(series)}}, series);
+  });
+  out.gauge("small", "One series.", 1);
+  std::string whole;
+  out.write_to([&whole](std::string_view piece) {
+    EXPECT_LT(piece.size(), 100'000u);
+    whole += piece;
+  });
+
+  EXPECT_TRUE(whole.ends_with("large{n=\"99999\"} 99999\n# HELP small One series.\n# TYPE small gauge\nsmall 1\n"));
+  out.fill_large_gauges();
+  EXPECT_EQ(out.text(), whole);
+}
+
 }  // namespace
 }  // namespace muir::server
