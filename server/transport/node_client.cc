@@ -47,7 +47,10 @@ Task<NodeResult<ResponseFrame>> NodeClient::exchange(MessagePair messages, milli
   Instant::duration idle_time_max = Instant::duration::max();
   if (watches && is_slow) idle_time_max = kIdleTimeMax;
   if (watches && !wait) idle_time_max = Instant::duration::min();
-  const auto connection = co_await connect(idle_time_max);
+  // A long poll can lose its connection at any time, so a check just after a response would save it nothing.
+  const bool is_long_poll = messages.api_key() == wire::ApiKey::FETCH && wait > milliseconds{0};
+  Connected connection = connection_;
+  if (!is_long_poll || !has_just_responded()) connection = co_await connect(idle_time_max);
   if (!connection) co_return connection.error();
   if (!watches || !wait) co_return co_await (*connection)->exchange(messages, timeout, version_max);
 
@@ -59,6 +62,12 @@ Task<NodeResult<ResponseFrame>> NodeClient::exchange(MessagePair messages, milli
   if (!frame && frame.error().code == NodeErrc::timed_out) timeouts_ = std::min(doublings + 1, kDoublingsMax);
   if (frame && timeouts_ > 0 && dialer_.shard().clock().now() < sent_at + held + usual) timeouts_ = 0;
   co_return std::move(frame);
+}
+
+bool NodeClient::has_just_responded() const {
+  constexpr milliseconds kIdleMax{20};
+  if (is_connecting_ || !connection_ || connection_->has_failed()) return false;
+  return connection_->idle_time() < kIdleMax && dialer_.shard().clock().now() < connection_->next_login();
 }
 
 bool NodeClient::is_ready(Instant::duration idle_time_max) const {

@@ -80,6 +80,7 @@ class NodeClient {
     return std::chrono::milliseconds{0};
   }
 
+  bool has_just_responded() const;
   bool is_ready(Instant::duration idle_time_max) const;
   Task<Connected> connect(Instant::duration idle_time_max);
   Task<Connected> prepare();

@@ -55,6 +55,7 @@ class NodeConnection final : public std::enable_shared_from_this<NodeConnection>
 
   // Returns whether the next request has a chance.  An idle connection that the node has closed has none.
   bool is_open();
+  bool has_failed() const { return static_cast<bool>(failure_); }
 
   // Returns for how long no request has been in progress; nothing if one is.
   std::optional<Instant::duration> idle_time() const;

@@ -91,6 +91,18 @@ Task<bool> undo_failed_copy(LogState& log) {
   co_return undone.has_value();
 }
 
+// Keeps a copy of the batches that a leader has just written from `position` on.
+void keep_recent_copy(LogState& log, std::uint32_t position, std::span<const ByteView> parts) {
+  const Segment& active = *log.segments.active();
+  std::size_t size_bytes = 0;
+  for (const ByteView part : parts) size_bytes += part.size();
+  if (size_bytes > RecentCopy::kBytesMax) return;
+  const auto copy = RecentCopy::allocate(size_bytes);
+  auto end = copy->bytes().begin();
+  for (const ByteView part : parts) end = std::ranges::copy(part, end).out;
+  log.positions.recent_copy() = {active.base_offset(), position, active.size_bytes() - position, copy};
+}
+
 bool skips_offsets(const AppendBatches& batches, Offset end) {
   for (const BatchHeader& header : batches.headers)
     if (std::exchange(end, header.last_offset() + 1) != header.base_offset) return true;
@@ -421,10 +433,14 @@ Task<Result<void>> LogAppender::write_at_once(std::span<const AppendBatches> app
     parts.push_back(batches.bytes);
     headers.insert(headers.end(), batches.headers.begin(), batches.headers.end());
   }
+  const std::uint32_t position = state_.segments.active()->size_bytes();
   auto writing = state_.encryption ? write_encrypted(appends, {headers.data(), headers.size()})
                                    : write_batches({parts.data(), parts.size()}, {headers.data(), headers.size()});
   const auto written = co_await writing;
   if (!written) co_return written;
+  const AppendOrigin origin = appends.front().origin;
+  if (origin == AppendOrigin::client || origin == AppendOrigin::coordinator)
+    keep_recent_copy(state_, position, {parts.data(), parts.size()});
   std::vector<AbortedTxn> aborted;
   for (const AppendBatches& batches : appends) state_.producers.apply(*batches.changes, &aborted);
   for (const AbortedTxn& txn : aborted) CHECK(state_.segments.active()->transaction_index().append(txn));

@@ -102,6 +102,17 @@ Io<LogSlice> LogReader::read(Offset from, std::uint64_t bytes_max, bool at_least
   return read_between_truncations(from, bytes_max, at_least_one_batch, upper_bound);
 }
 
+bool LogReader::use_recent_copy(LogSlice& slice) const {
+  const RecentCopy& recent = state_.positions.recent_copy();
+  if (slice.segment != recent.segment || slice.bytes.position != recent.position ||
+      slice.bytes.size_bytes != recent.stored_bytes)
+    return false;
+  const auto copy = recent.batches.lock();
+  if (copy == nullptr || (state_.encryption && !state_.encryption->has_key())) return false;
+  slice.bytes = {copy, 0, copy->bytes().size()};
+  return true;
+}
+
 Io<FileSlice> LogReader::decrypt(LogSlice slice, bool at_least_one_batch) {
   if (!state_.encryption || slice.bytes.size_bytes == 0) return std::move(slice.bytes);
   return decrypt_stored(std::move(slice), at_least_one_batch);
@@ -274,9 +285,11 @@ Task<Result<LogSlice>> LogReader::read_from_disk(Offset from, std::uint64_t byte
   co_return LogSlice{{}, from};
 }
 
-Task<Result<void>> LogReader::check_max_timestamps() {
-  const std::vector<std::shared_ptr<Segment>> all(state_.segments.begin(), state_.segments.end());
-  for (const auto& segment : all) {
+Task<Result<void>> LogReader::check_max_timestamps(std::size_t count) {
+  const auto first = state_.segments.begin();
+  const auto end = first + static_cast<std::ptrdiff_t>(std::min(count, state_.segments.size()));
+  const std::vector<std::shared_ptr<Segment>> segments(first, end);
+  for (const auto& segment : segments) {
     const auto checked = co_await segment->check_max_timestamp();
     if (!checked) co_return read_failed(*segment, segment->base_offset(), checked.error());
   }

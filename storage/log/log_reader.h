@@ -49,6 +49,9 @@ class LogReader {
   // wrong_key, as appends to an encrypted log do.
   Io<FileSlice> decrypt(LogSlice slice, bool at_least_one_batch);
 
+  // Replaces the bytes of a slice from read() by the log's RecentCopy of them.  Returns false if there is none.
+  bool use_recent_copy(LogSlice& slice) const;
+
   // Returns the place of the damage that was found last.
   const CorruptBatch& corruption() const { return corruption_; }
 
@@ -65,8 +68,8 @@ class LogReader {
   Task<Result<std::optional<TimestampedOffset>>> offset_of_max_timestamp();
   TimestampedOffset earliest_offset() const;  // EARLIEST (-2): its epoch only where the epoch is still known.
   TimestampedOffset latest_offset() const;    // The log end offset, with the latest epoch.
-  // Checks the largest timestamp of each segment, which may come from a damaged index.  Fails as read().
-  Task<Result<void>> check_max_timestamps();
+  // Checks the largest timestamp of the first `count` segments, which may come from a damaged index.  Fails as read().
+  Task<Result<void>> check_max_timestamps(std::size_t count = SIZE_MAX);
 
  private:
   std::optional<LogSlice> read_from_memory(Offset from, std::uint64_t bytes_max, Offset upper_bound) const;

@@ -98,7 +98,8 @@ FollowerOutcome PartitionState::follower_fetched(const FollowerFetch& fetch, Ins
   if (fetch.broker_epoch != kAnyBrokerEpoch && found->second.broker_epoch() > fetch.broker_epoch)
     return {FollowerVerdict::stale_broker_epoch, {}};
 
-  const Offset low_watermark_before = low_watermark();
+  const bool has_other_start = found->second.log_start_offset() != fetch.log_start_offset;
+  const Offset low_watermark_before = has_other_start ? low_watermark() : kNoOffset;
   const Offset end_before = found->second.end_offset();
   found->second.fetched(fetch, now);
 
@@ -106,7 +107,7 @@ FollowerOutcome PartitionState::follower_fetched(const FollowerFetch& fetch, Ins
   outcome.effects.proposal = maybe_expand(fetch.replica, found->second);
   if (found->second.end_offset() != end_before && advance_high_watermark(now))
     outcome.effects.high_watermark = high_watermark_;
-  outcome.effects.low_watermark_moved = low_watermark_before < low_watermark();
+  outcome.effects.low_watermark_moved = has_other_start && low_watermark_before < low_watermark();
   return outcome;
 }
 

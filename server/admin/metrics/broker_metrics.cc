@@ -222,7 +222,7 @@ void write_topic_traffic(Exposition& out, const TopicTraffic& topics, const Topi
   by_topic("messagesin", "Records appended as the leader.", messages_in);
   by_topic("totalproducerequests", "Attempts to append to a partition.", produces);
   by_topic("failedproducerequests", "Attempts to append that failed unexpectedly.", failed_produces);
-  by_topic("totalfetchrequests", "Reads of a partition. The idle partitions of a fetch session are not read.", fetches);
+  by_topic("totalfetchrequests", "Reads of a partition. One that has no records for the reader is not read.", fetches);
   by_topic("failedfetchrequests", "Reads that failed unexpectedly.", failed_fetches);
   by_topic("totalsharefetchrequests",
            "Partitions that requests of share groups have searched for records. Idle ones are left out.",

@@ -30,7 +30,6 @@ Result<FetchContext> FetchContext::begin(FetchSessionCache& cache, FetchSessionR
   context.tenant_ = request.tenant;
   context.payer_ = request.payer;
   context.view_ = std::move(request.view);
-  request.partitions = without_duplicates(std::move(request.partitions));
 
   const auto session = cache.find(request.session_id, request.tenant);
   const std::int32_t epoch = request.session_epoch;
@@ -60,7 +59,7 @@ Result<FetchContext> FetchContext::begin(FetchSessionCache& cache, FetchSessionR
 }
 
 void FetchContext::take_partitions(std::vector<FetchPartition> partitions) {
-  partitions_ = std::move(partitions);
+  partitions_ = without_duplicates(std::move(partitions));
   for (std::size_t i = 0; i < partitions_.size(); ++i) partitions_[i].slot = partitions_[i].turn = i;
 }
 

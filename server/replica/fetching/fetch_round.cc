@@ -9,14 +9,15 @@
 namespace muir::server {
 namespace {
 
-using Items = std::vector<FetchItem*>;
+using Items = boost::container::small_vector<FetchItem*, 8>;
+using ItemsByHome = boost::container::small_vector<Items, 8>;
 
 constexpr std::size_t kReadMicroseconds = 4;
 
 // The items that satisfy `wanted`, by the index of their home shard.
 template <class Predicate>
-std::vector<Items> by_home(const HostedReplicas& replicas, std::vector<FetchItem>& items, Predicate wanted) {
-  std::vector<Items> homes(replicas.shards().size());
+ItemsByHome by_home(const HostedReplicas& replicas, std::vector<FetchItem>& items, Predicate wanted) {
+  ItemsByHome homes(replicas.shards().size());
   for (FetchItem& item : items)
     if (wanted(item)) homes[replicas.shard_index(item.key)].push_back(&item);
   return homes;
@@ -39,15 +40,6 @@ PartitionFetch fetch_of(const FetchPartition& wanted, std::uint64_t bytes_left, 
           .remote_wait = RemoteWait::never};
 }
 
-// The fetch of a follower can move the high watermark.  Reading again at once saves the fetch's own shard a round.
-Task<Result<PartitionRead>> read_partition(Partition& partition, PartitionFetch fetch, const FetchPlan& plan) {
-  auto read = co_await partition.reader().read(fetch, plan.reader);
-  const bool is_outdated = read && read->records.size_bytes == 0 && read->moves != partition.moves();
-  if (!is_outdated || !plan.may_wait) co_return read;
-  fetch.counts_as_fetch = false;
-  co_return co_await partition.reader().read(fetch, plan.reader);
-}
-
 // With records, a partition is read by the next request anyway, and this one waits only if it needs more bytes.
 bool needs_watch(const FetchPlan& plan, const PartitionRead& read) {
   if (read.records.size_bytes > 0) return plan.may_wait && plan.min_bytes > 1;
@@ -63,22 +55,31 @@ Task<void> read_at_home(const Round& round, ShardReplicas& home, HomeWatches& wa
   TurnBudget budget;
   for (FetchItem* item : items) {
     if (budget.is_spent(kReadMicroseconds)) co_await budget.next();
-    watches.forget({&item->wanted.slot, 1});
+    const bool was_idle = watches.end(item->wanted.slot);
     item->is_stale = false;
-    item->answer = FetchedPartition{item->wanted.target, {}, {}};
+    item->answer.error = {};
+    item->answer.read = {};
     const auto partition = home.get(item->key);
     if (!partition) {
       item->answer.error = partition.error();
       continue;
     }
+    PartitionReader& reader = (*partition)->reader();
     PartitionFetch fetch = fetch_of(item->wanted, bytes_left, at_least_one_batch);
     fetch.counts_as_fetch = round.is_first;
-    auto read = co_await read_partition(**partition, fetch, plan);
+    Result<PartitionRead> read;
+    if (reader.has_to_read(fetch, plan.reader)) {
+      read = co_await reader.read(fetch, plan.reader);
+    } else {
+      read = reader.respond_without_records(fetch, plan.reader);
+      if (read && was_idle && !round.is_first) read->is_idle = true;
+      if (read && plan.may_wait) reader.update_offsets(*read);  // A follower may have moved the high watermark.
+    }
     if (!read) {
       item->answer.error = read.error();
       continue;
     }
-    if (needs_watch(plan, *read)) watches.watch(item->wanted, **partition, *read, plan.reader.follower);
+    if (needs_watch(plan, *read)) watches.watch(item->wanted, **partition, *read, plan.reader);
     item->answer.read = std::move(*read);
     if (item->answer.read.is_remote && plan.reader.follower != kNoNode) {
       item->answer.error = ReplicaErrc::offset_moved_to_tiered_storage;
@@ -86,7 +87,9 @@ Task<void> read_at_home(const Round& round, ShardReplicas& home, HomeWatches& wa
     }
     const std::uint64_t bytes = item->answer.read.records.size_bytes;
     if (bytes > 0) at_least_one_batch = false;
-    bytes_left -= std::min(bytes, bytes_left);
+    // Kafka fills the response with a part of the next batch, so the following partitions are not searched.
+    const bool is_full = fetch.bytes_max == bytes_left && item->answer.read.readable_bytes > bytes_left;
+    bytes_left -= is_full ? bytes_left : std::min(bytes, bytes_left);
   }
 }
 

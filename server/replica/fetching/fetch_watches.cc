@@ -11,10 +11,16 @@ namespace muir::server {
 // Passes moved slots from the shards of the partitions to that of the fetch.  Only one fetch or session uses its lock.
 class MovedSlots final : public Message, public std::enable_shared_from_this<MovedSlots> {
  public:
-  // Called on the shard of the partition.
+  // These two are called on the shard of the partition.  The first wakes no fetch.
+  void list(FetchSlotId slot) {
+    const std::scoped_lock lock(mutex_);
+    slots_.push_back(slot);
+  }
+
   void add(FetchSlotId slot) {
     std::unique_lock lock(mutex_);
     slots_.push_back(slot);
+    has_news_ = true;
     if (!std::exchange(is_awaited_, false) || in_flight_) return;
     if (Shard::current() == &shard_) return wait_->moved();
     in_flight_ = shared_from_this();
@@ -22,15 +28,17 @@ class MovedSlots final : public Message, public std::enable_shared_from_this<Mov
     shard_.send(*this);
   }
 
-  std::vector<FetchSlotId> take() {
+  // Swaps the slots with an empty vector, so that both keep their memory.
+  void take(std::vector<FetchSlotId>& slots) {
     const std::scoped_lock lock(mutex_);
-    return std::exchange(slots_, {});
+    has_news_ = false;
+    slots.swap(slots_);
   }
 
-  // Makes the next add() wake `wait`.  Returns false instead if there are slots already.
+  // Makes the next add() wake `wait`.  Returns false instead if there was one since take().
   bool begin_wait(FetchWait& wait) {
     const std::scoped_lock lock(mutex_);
-    is_awaited_ = slots_.empty();
+    is_awaited_ = !has_news_;
     wait_ = is_awaited_ ? &wait : nullptr;
     return is_awaited_;
   }
@@ -56,6 +64,7 @@ class MovedSlots final : public Message, public std::enable_shared_from_this<Mov
   std::mutex mutex_;  // For all that follows.
   std::vector<FetchSlotId> slots_;
   FetchWait* wait_ = nullptr;
+  bool has_news_ = false;
   bool is_awaited_ = false;
   std::shared_ptr<MovedSlots> in_flight_;  // This object, while it is in the mailbox of its shard.
 };
@@ -89,7 +98,13 @@ void HomeWatches::Watch::report_progress() const {
 void HomeWatches::Watch::partition_moved() {
   report_progress();
   owner->moved_->add(slot);
-  owner->watches_.erase(FetchSlotId{slot});  // Destroys this object.
+}
+
+// A follower gets the new high watermark with the response that something else causes.
+bool HomeWatches::Watch::outlasts(Move move) {
+  if (move != outlasted) return false;
+  if (move == Move::high_watermark && !std::exchange(is_listed, true)) owner->moved_->list(slot);
+  return true;
 }
 
 HomeWatches::~HomeWatches() {
@@ -98,7 +113,7 @@ HomeWatches::~HomeWatches() {
 }
 
 void HomeWatches::watch(const FetchPartition& wanted, Partition& partition, const PartitionRead& read,
-                        NodeId follower) {
+                        const FetchReader& reader) {
   if (partition.moves() != read.moves) return moved_->add(wanted.slot);
   Watch& watch = watches_[wanted.slot];
   watch.unlink();
@@ -106,17 +121,29 @@ void HomeWatches::watch(const FetchPartition& wanted, Partition& partition, cons
   watch.partition = &partition;
   watch.slot = wanted.slot;
   watch.fetch_offset = wanted.fetch_offset;
-  watch.idle_follower = read.is_idle ? follower : kNoNode;
+  watch.idle_follower = read.is_idle ? reader.follower : kNoNode;
+  watch.is_listed = false;
+  watch.outlasted.reset();
+  if (reader.isolation != FetchIsolation::log_end) watch.outlasted = Move::log_end;
+  if (reader.follower != kNoNode && wanted.high_watermark == Offset{INT64_MAX}) watch.outlasted = Move::high_watermark;
   partition.watch_next_move(watch);
+}
+
+bool HomeWatches::end(FetchSlotId slot) {
+  const auto found = watches_.find(slot);
+  if (found == watches_.end() || !found->second.is_linked()) return false;
+  found->second.unlink();
+  found->second.report_progress();
+  return found->second.idle_follower != kNoNode;
 }
 
 void HomeWatches::forget(std::span<const FetchSlotId> slots) {
   for (const FetchSlotId slot : slots) {
-    const auto watch = watches_.extract(slot);
-    if (!watch.empty() && watch.mapped().is_linked()) watch.mapped().report_progress();
+    end(slot);
+    watches_.erase(slot);
   }
   // The buckets of partitions that were forgotten count for no tenant.
-  if (slots.size() > 1 && watches_.bucket_count() / 8 > watches_.size()) watches_.rehash(0);
+  if (!slots.empty() && watches_.bucket_count() / 8 > watches_.size()) watches_.rehash(0);
 }
 
 FetchWatches::FetchWatches(WatchHomes& homes)
@@ -134,11 +161,12 @@ HomeWatches& FetchWatches::on(std::size_t home) {
 
 void FetchWatches::note_request(Instant time) { moved_->last_request.store(time, std::memory_order_relaxed); }
 
-std::vector<FetchSlotId> FetchWatches::take_moved() {
-  std::vector<FetchSlotId> slots = moved_->take();
-  std::ranges::sort(slots);
-  slots.erase(std::unique(slots.begin(), slots.end()), slots.end());
-  return slots;
+std::span<const FetchSlotId> FetchWatches::take_moved() {
+  taken_.clear();
+  moved_->take(taken_);
+  std::ranges::sort(taken_);
+  taken_.erase(std::unique(taken_.begin(), taken_.end()), taken_.end());
+  return taken_;
 }
 
 Task<bool> FetchWatches::wait_for_move(FetchWait& wait, Instant deadline) {

@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <span>
 #include <unordered_map>
 #include <vector>
@@ -43,7 +44,8 @@ class WatchHomes {
   std::vector<Stack> abandoned_;
 };
 
-// The watches of one fetch or session on the partitions of one shard.  Each reports one move and then ends.
+// The watches of one fetch or session on the partitions of one shard.  Each reports one move that is news
+// for its reader, and then ends.
 // Owner: a FetchWatches; used only on the shard of the partitions.
 class HomeWatches {
  public:
@@ -53,10 +55,13 @@ class HomeWatches {
   HomeWatches& operator=(const HomeWatches&) = delete;
   ~HomeWatches();
 
-  // Reports the first move of `partition` since `read`, at once if there was one.  `follower` is kNoNode for a
-  // consumer. While a follower is idle, each request of its session counts as a fetch of this partition.
-  void watch(const FetchPartition& wanted, Partition& partition, const PartitionRead& read, NodeId follower);
-  // Ends the watches of these slots, as far as there are any.
+  // Reports the first move of `partition` since `read`, at once if there was one.  While a follower is idle, each
+  // request of its session counts as a fetch of this partition.
+  void watch(const FetchPartition& wanted, Partition& partition, const PartitionRead& read, const FetchReader& reader);
+
+  // Ends the watch of a slot.  Returns whether it was that of a follower which has been idle until now.
+  bool end(FetchSlotId slot);
+  // Ends the watches of these slots, as far as there are any, and frees them.
   void forget(std::span<const FetchSlotId> slots);
 
   // As WatchHomes::free_abandoned(), for the shard of these watches.
@@ -67,6 +72,7 @@ class HomeWatches {
 
   struct Watch final : PartitionWatch {
     void partition_moved() override;
+    bool outlasts(Move move) override;
     void report_progress() const;
 
     HomeWatches* owner = nullptr;
@@ -74,6 +80,8 @@ class HomeWatches {
     FetchSlotId slot = 0;
     Offset fetch_offset;
     NodeId idle_follower = kNoNode;
+    std::optional<Move> outlasted;  // This move does not let the fetch respond.
+    bool is_listed = false;         // A new high watermark has been reported without waking the fetch.
   };
 
   WatchHomes& homes_;
@@ -101,15 +109,16 @@ class FetchWatches {
   // Records that a request came at `time`, and that the watches which it changes or forgets have ended.
   void note_request(Instant time);
 
-  // Returns the slots that have moved since the last call, each once.
-  std::vector<FetchSlotId> take_moved();
-  // Waits as FetchWait::wait_until() does, until take_moved() may have a slot.
+  // Returns the slots that have moved since the last call, each once.  They stay valid until the next call.
+  std::span<const FetchSlotId> take_moved();
+  // Waits as FetchWait::wait_until() does, until take_moved() may have a slot that lets the fetch respond.
   Task<bool> wait_for_move(FetchWait& wait, Instant deadline);
 
  private:
   WatchHomes& homes_;
   const std::shared_ptr<MovedSlots> moved_;
   std::vector<std::unique_ptr<HomeWatches>> by_home_;
+  std::vector<FetchSlotId> taken_;
 };
 
 }  // namespace muir::server

@@ -307,5 +307,45 @@ TEST_F(IdlePartitions, ConfirmTheirLeaderOnlyByAFetchAfterTheyWereWoken) {
   EXPECT_TRUE(partitions[0]->state().has_isr_fetched_since(began));
 }
 
+TEST_F(IdlePartitions, WakeAConsumerOnlyWhenTheHighWatermarkMoves) {
+  open_session({NodeId{1}, NodeId{2}}, {NodeId{1}, NodeId{2}});
+  const FetchReader follower{.isolation = FetchIsolation::log_end, .follower = NodeId{2}, .follower_epoch = 102};
+  ASSERT_TRUE(read(partitions[3], 0, follower));
+  request();
+  const auto waiting = request({}, 500);
+
+  append(partitions[3]);
+  EXPECT_EQ(admissions, 0);
+  ASSERT_FALSE(*waiting);
+
+  ASSERT_TRUE(read(partitions[3], 1, follower));
+  ASSERT_TRUE(*waiting);
+  EXPECT_EQ(with_records(waiting), std::vector{3});
+}
+
+TEST_F(IdlePartitions, TellAFollowerANewHighWatermarkWithItsNextResponse) {
+  count = 4;
+  const std::vector<NodeId> three{NodeId{1}, NodeId{2}, NodeId{3}};
+  brokers.epochs[NodeId{3}] = 103;
+  reader = {.isolation = FetchIsolation::log_end, .follower = NodeId{2}, .follower_epoch = 102};
+  const FetchReader other{.isolation = FetchIsolation::log_end, .follower = NodeId{3}, .follower_epoch = 103};
+  open_session(three, three);
+  ASSERT_TRUE(read(partitions[0], 0, other));
+  append(partitions[0]);
+  request();
+  const auto waiting = request({at(0, 1)}, 500);
+
+  ASSERT_TRUE(read(partitions[0], 1, other));
+  EXPECT_EQ(admissions, 1);
+  ASSERT_FALSE(*waiting);
+
+  append(partitions[1]);
+  ASSERT_TRUE(*waiting);
+  const auto& told = (*waiting)->partitions;
+  const auto first = std::ranges::find(told, PartitionId{0}, [](const auto& one) { return one.target.partition; });
+  ASSERT_NE(first, told.end());
+  EXPECT_EQ(first->read.high_watermark, Offset{1});
+}
+
 }  // namespace
 }  // namespace muir::server

@@ -18,7 +18,7 @@ struct FetchedPartition {
   PartitionRead read;
 
   FetchAnswerMark mark() const {
-    return {error || read.records.size_bytes > 0 || read.diverging_epoch || read.preferred_read_replica != kNoNode,
+    return {error || read.records.size_bytes > 0 || read.redirects(),
             read.records.size_bytes > 0,
             error.failed(),
             read.high_watermark,

@@ -17,7 +17,7 @@ bool is_satisfied(const FetchPlan& plan, const std::vector<FetchItem>& items, bo
   for (const FetchItem& item : items) {
     if (item.is_refused) continue;
     const PartitionRead& read = item.answer.read;
-    if (item.answer.error || read.diverging_epoch || read.preferred_read_replica != kNoNode) return true;
+    if (item.answer.error || read.redirects()) return true;
     if (read.is_remote && read.records.size_bytes > 0) return true;
     if (plan.reader.follower != kNoNode && item.wanted.high_watermark < read.high_watermark) return true;
     bytes += available_bytes(item.wanted, read, min_bytes);
@@ -28,7 +28,7 @@ bool is_satisfied(const FetchPlan& plan, const std::vector<FetchItem>& items, bo
 
 FetchItem admit(const FetchPartition& wanted, const FetchAdmission& admission) {
   const auto topic_id = admission(wanted.target);
-  if (topic_id) return {wanted, {*topic_id, wanted.target.partition}, {}};
+  if (topic_id) return {wanted, {*topic_id, wanted.target.partition}, {wanted.target, {}, {}}};
   FetchItem item{wanted, {}, {wanted.target, topic_id.error(), {}}, false};
   item.is_refused = topic_id.error() != ReplicaErrc::inconsistent_topic_id;
   if (item.is_refused) item.answer.read.aborted_transactions.emplace();  // Empty, where a failed read has none at all.

@@ -209,6 +209,49 @@ TEST_F(FetcherTest, TheFirstBatchIsReturnedWhateverItsSizeAndTheOthersWithinTheL
   for (std::size_t other = 1; other < 4; ++other) EXPECT_EQ(bytes(**outcome, other), 0u);
 }
 
+TEST_F(FetcherTest, DoesNotSearchThePartitionsAfterAFullResponse) {
+  const auto operations_with = [this](int first, int count) {
+    std::vector<FetchPartition> wanted;
+    for (int index = first; index < first + count; ++index) {
+      const auto partition = open_leader(index);
+      for (int batch = 0; batch < 2; ++batch) append(partition, 1, true, 20'000);
+      wanted.push_back(want(index));
+    }
+    const auto before = disk.operations();
+    EXPECT_GT(bytes(**begin(query(wanted, 0, 1, 50'000)), 0), 40'000u);
+    return disk.operations() - before;
+  };
+  const auto of_few = operations_with(0, 10);
+  EXPECT_LE(operations_with(10, 100), 2 * of_few);
+}
+
+TEST_F(FetcherTest, SendsTheLastWriteFromMemoryUntilTheLogIsCut) {
+  const auto zero = open_leader(0);
+  const auto copy_of_first_batch = [&] {
+    const ByteView copy = storage::MemoryFile::bytes_of(read(zero, 0)->records);
+    return OwnedBytes(copy.begin(), copy.end());
+  };
+  append(zero, 2);
+  EXPECT_EQ(copy_of_first_batch(), disk.content("/data/t-0/00000000000000000000.log"));
+
+  ASSERT_TRUE(run(home(zero), zero->log().truncator().truncate_to(Offset{0})));
+  OwnedBytes of_leader = storage::testing::make_batch({.records = 2, .value_bytes = 10});
+  ASSERT_TRUE(run(home(zero), zero->log().appender().append_as_follower(of_leader, Epoch{0})));
+  EXPECT_TRUE(copy_of_first_batch().empty());
+}
+
+TEST_F(FetcherTest, KeepsOnlyTheNewestWritesInMemory) {
+  const auto old = open_leader(0), busy = open_leader(1);
+  append(old);
+  for (std::size_t size = 0; size <= storage::RecentCopy::kBytesOfThreadMax; size += 10'000)
+    append(busy, 1, true, 10'000);
+
+  const auto records = read(old, 0)->records;
+
+  EXPECT_GT(records.size_bytes, 0u);
+  EXPECT_TRUE(storage::MemoryFile::bytes_of(records).empty());
+}
+
 TEST_F(FetcherTest, ASessionRemembersAndItsShardIsFoundFromAnywhere) {
   const auto zero = open_leader(0), one = open_leader(1);
   auto opening = query({want(0), want(1)});

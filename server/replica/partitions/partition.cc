@@ -69,7 +69,8 @@ void Partition::turn_ended() {
   flusher_.start_if_due();
   core_.flush_waits.wake_up_to(core_.state.log_end_offset());
   core_.commit_waits.wake_up_to(core_.state.high_watermark());
-  if (core_.state.is_leader()) core_.low_watermark_waits.wake_up_to(core_.state.low_watermark());
+  if (core_.low_watermark_waits.size() > 0 && core_.state.is_leader())
+    core_.low_watermark_waits.wake_up_to(core_.state.low_watermark());
   upkeep_.start_if_due();
   log_moved();
   core_.watches.tell();

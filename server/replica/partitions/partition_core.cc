@@ -17,16 +17,16 @@ PartitionCore::PartitionCore(Partition& owner, TurnEnd& owner_turn_end, TopicIdP
       state(host.replication, host.brokers),
       min_insync_replicas(min_isr) {}
 
-void PartitionCore::moved() {
+void PartitionCore::moved(Move move) {
   ++moves;
   host.shard.at_turn_end(turn_end);
-  next_move_watches.tell_once();
+  next_move_watches.tell_once(move);
 }
 
-void PartitionCore::carry_out(const storage::ReplicationEffects& effects) {
+void PartitionCore::carry_out(const storage::ReplicationEffects& effects, Move move) {
   if (effects.high_watermark) log->set_high_watermark(*effects.high_watermark);
   if (effects.proposal) host.propose_isr(partition.shared_from_this(), *effects.proposal);
-  moved();
+  moved(move);
 }
 
 Result<void> PartitionCore::check(std::optional<Epoch> current_leader_epoch, bool leader_only) const {

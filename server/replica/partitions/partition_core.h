@@ -88,9 +88,9 @@ struct PartitionCore {
   bool has_lost_known_offsets() const { return Offset{1} < lost_end && log->log_end_offset() < lost_end; }
 
   // Records a change.  `next_move_watches` are notified at once, waiting requests and `watches` at the end of the turn.
-  void moved();
+  void moved(Move move = Move::any);
   // Passes a new high watermark to the log and an ISR proposal to the controller, then calls moved().
-  void carry_out(const storage::ReplicationEffects& effects);
+  void carry_out(const storage::ReplicationEffects& effects, Move move = Move::any);
 
   Partition& partition;
   TurnEnd& turn_end;

@@ -18,10 +18,12 @@ constexpr std::chrono::hours kLookAgain{1};  // Whoever waits for the disk waits
 void PartitionFlusher::count_appended() {
   if (owes_flush_ || is_flushing_ || core_.log->flusher().flush_is_due()) {
     owes_flush_ = true;
-    if (core_.state.registration().replicas.size() > 1) return core_.moved();  // Followers may have it at once.
+    // Followers may have the records at once.
+    if (core_.state.registration().replicas.size() > 1) return core_.moved(Move::log_end);
     core_.host.shard.at_turn_end(core_.turn_end);
   } else {
-    core_.carry_out(core_.state.appended(core_.log->log_end_offset(), core_.host.shard.clock().now()));
+    const auto effects = core_.state.appended(core_.log->log_end_offset(), core_.host.shard.clock().now());
+    core_.carry_out(effects, effects.high_watermark ? Move::any : Move::log_end);
   }
 }
 

@@ -71,8 +71,11 @@ struct AbortedTransaction {
 };
 
 // What a partition gives to one fetch.  The slice pins its file; the bytes are read when they are sent.
-// Decrypted records are in a MemoryFile.
+// Decrypted and recent records are in a MemoryFile.
 struct PartitionRead {
+  // Returns whether the reader has to continue at another offset or replica.
+  bool redirects() const { return diverging_epoch || preferred_read_replica != kNoNode; }
+
   Offset high_watermark = kNoOffset;
   Offset last_stable_offset = kNoOffset;
   Offset log_start_offset = kNoOffset;

@@ -115,6 +115,61 @@ Result<storage::EpochEnd> PartitionReader::epoch_end_offset(std::optional<Epoch>
   return storage::EpochEnd{end.epoch, end.end_offset};
 }
 
+bool PartitionReader::has_to_read(const PartitionFetch& fetch, const FetchReader& reader) const {
+  if (core_.stopped) return false;
+  storage::Log& log = *core_.log;
+  const Offset from = fetch.fetch_offset;
+  const bool has_room = fetch.bytes_max > 0 || fetch.at_least_one_batch;
+  return (has_room && from < upper_bound(reader.isolation)) || from < log.log_start_offset() ||
+         log.log_end_offset() < from || log.tiering().is_remote(from) || log.gaps().first(from);
+}
+
+Result<PartitionRead> PartitionReader::respond_without_records(const PartitionFetch& fetch, const FetchReader& reader) {
+  const auto checked = core_.check(fetch.current_leader_epoch, reader.leader_only);
+  if (!checked) return checked.error();
+  auto response = begin_response(fetch, reader);
+  if (!response || response->redirects()) return response;
+  if (reader.isolation == FetchIsolation::txn_committed) response->aborted_transactions.emplace();
+  const auto ended = end_response(fetch, reader, core_.log->log_end_offset(), *response);
+  if (!ended) return ended.error();
+  return response;
+}
+
+void PartitionReader::update_offsets(PartitionRead& response) const {
+  response.moves = core_.moves;
+  response.high_watermark = core_.state.high_watermark();
+  response.last_stable_offset = core_.log->last_stable_offset();
+  response.log_start_offset = core_.log->log_start_offset();
+}
+
+Result<PartitionRead> PartitionReader::begin_response(const PartitionFetch& fetch, const FetchReader& reader) {
+  if (!core_.state.is_leader()) core_.partition.follower().note_consumer();
+  PartitionRead response;
+  update_offsets(response);
+  if (reader.near) response.preferred_read_replica = core_.state.nearest_replica(*reader.near, fetch.fetch_offset);
+  if (response.redirects()) return response;
+  if (reader.follower != kNoNode) {
+    const auto recognised = check_follower(fetch, reader);
+    if (!recognised) return recognised.error();
+  }
+  const auto divergence = find_divergence(fetch);
+  if (!divergence) return divergence.error();
+  response.diverging_epoch = *divergence;
+  return response;
+}
+
+// `end_offset` is that from before the read: what is appended meanwhile must not make a follower look late.
+Result<void> PartitionReader::end_response(const PartitionFetch& fetch, const FetchReader& reader, Offset end_offset,
+                                           PartitionRead& response) {
+  if (reader.follower != kNoNode && fetch.counts_as_fetch) {
+    const auto recorded = record_follower(fetch, reader, end_offset);
+    if (!recorded) return recorded;
+  }
+  if (reader.follower != kNoNode && core_.throttled.as_leader) throttle(reader, response);
+  response.is_idle = response.records.size_bytes == 0 && is_idle(fetch, reader);
+  return ok();
+}
+
 Task<Result<PartitionRead>> PartitionReader::read(PartitionFetch fetch, FetchReader reader) {
   const auto self = core_.partition.shared_from_this();
   const auto checked = core_.check(fetch.current_leader_epoch, reader.leader_only);
@@ -122,65 +177,43 @@ Task<Result<PartitionRead>> PartitionReader::read(PartitionFetch fetch, FetchRea
   const Offset requested = fetch.fetch_offset;
   if (!pass_gaps(*core_.log, reader, fetch)) co_return ReplicaErrc::kafka_storage_error;
   if (!fetch.only_locates) count_event(core_.id.key.topic_id, TopicEvent::fetches);
-  if (!core_.state.is_leader()) core_.partition.follower().note_consumer();
+  auto response = begin_response(fetch, reader);
+  if (response && requested < fetch.fetch_offset) response->log_start_offset = fetch.fetch_offset;
+  if (!response || response->redirects()) co_return response;
 
-  // All as it was before the read: what is appended meanwhile must not make a follower look late.
-  PartitionRead answer;
-  answer.moves = core_.moves;
-  answer.high_watermark = core_.state.high_watermark();
-  answer.last_stable_offset = core_.log->last_stable_offset();
-  answer.log_start_offset = requested < fetch.fetch_offset ? fetch.fetch_offset : core_.log->log_start_offset();
-  const Offset end_offset = core_.log->log_end_offset();
+  const auto log = core_.log;
+  const Offset end_offset = log->log_end_offset();
   const Epoch leader_epoch = core_.state.leader_epoch();
-  if (reader.near) answer.preferred_read_replica = core_.state.nearest_replica(*reader.near, fetch.fetch_offset);
-  if (answer.preferred_read_replica != kNoNode) co_return answer;
-
-  if (reader.follower != kNoNode) {
-    const auto recognised = check_follower(fetch, reader);
-    if (!recognised) co_return recognised.error();
-  }
-  const auto divergence = find_divergence(fetch);
-  if (!divergence) co_return divergence.error();
-  answer.diverging_epoch = *divergence;
-
-  if (!answer.diverging_epoch) {
-    const auto log = core_.log;
-    auto slice = co_await log->reader().read(fetch.fetch_offset, fetch.bytes_max, fetch.at_least_one_batch,
-                                             upper_bound(reader.isolation));
-    if (slice && reader.isolation == FetchIsolation::txn_committed) {
-      const std::uint64_t truncations = log->tiering().truncations();
-      const auto aborted = co_await aborted_transactions(*log, *slice, fetch);
-      // After a move to another directory the old indexes may be deleted, and the new ones describe other segments.
-      // Local retention removes indexes too, and a repair rebuilds them.
-      if (log != core_.log || truncations != log->tiering().truncations() ||
-          log->tiering().is_remote(fetch.fetch_offset))
-        co_return co_await read(fetch, reader);
-      if (!aborted) co_await core_.partition.recopier().rebuild_transaction_index();
-      if (!aborted) co_return failures_.failed(aborted.error());
-      answer.aborted_transactions = as_told(*aborted);
-    }
-    if (slice && log->encryption() != nullptr && !fetch.only_locates)
-      slice = co_await decrypted(log.get(), std::move(*slice), fetch.at_least_one_batch);
-    if (!slice) {
-      if (core_.log->tiering().is_remote(fetch.fetch_offset)) co_return co_await read_remote(fetch, reader, answer);
-      if (slice.error() == storage::Errc::offset_out_of_range) co_return ReplicaErrc::offset_out_of_range;
-      const auto recovered = co_await failures_.recover_from_read(*log, slice.error(), reader.waits_for_repair);
-      // Clients retry this error, and give up at CORRUPT_MESSAGE.
-      if (!recovered && log->gaps().first()) co_return ReplicaErrc::kafka_storage_error;
-      if (!recovered) co_return recovered.error();
+  auto slice = co_await log->reader().read(fetch.fetch_offset, fetch.bytes_max, fetch.at_least_one_batch,
+                                           upper_bound(reader.isolation));
+  if (slice && reader.isolation == FetchIsolation::txn_committed) {
+    const std::uint64_t truncations = log->tiering().truncations();
+    const auto aborted = co_await aborted_transactions(*log, *slice, fetch);
+    // After a move to another directory the old indexes may be deleted, and the new ones describe other segments.
+    // Local retention removes indexes too, and a repair rebuilds them.
+    if (log != core_.log || truncations != log->tiering().truncations() || log->tiering().is_remote(fetch.fetch_offset))
       co_return co_await read(fetch, reader);
-    }
-    set_records(answer, std::move(*slice));
-    if (reader.follower != kNoNode && fetch.counts_as_fetch) {
-      if (!core_.has_led_since(leader_epoch))
-        co_return ReplicaErrc::not_leader_or_follower;  // The logs may differ now.
-      const auto recorded = record_follower(fetch, reader, end_offset);
-      if (!recorded) co_return recorded.error();
-    }
-    if (reader.follower != kNoNode && core_.throttled.as_leader) throttle(reader, answer);
-    answer.is_idle = answer.records.size_bytes == 0 && is_idle(fetch, reader);
+    if (!aborted) co_await core_.partition.recopier().rebuild_transaction_index();
+    if (!aborted) co_return failures_.failed(aborted.error());
+    response->aborted_transactions = as_told(*aborted);
   }
-  co_return answer;
+  if (slice && !fetch.only_locates && !log->reader().use_recent_copy(*slice) && log->encryption() != nullptr)
+    slice = co_await decrypted(log.get(), std::move(*slice), fetch.at_least_one_batch);
+  if (!slice) {
+    if (core_.log->tiering().is_remote(fetch.fetch_offset)) co_return co_await read_remote(fetch, reader, *response);
+    if (slice.error() == storage::Errc::offset_out_of_range) co_return ReplicaErrc::offset_out_of_range;
+    const auto recovered = co_await failures_.recover_from_read(*log, slice.error(), reader.waits_for_repair);
+    // Clients retry this error, and give up at CORRUPT_MESSAGE.
+    if (!recovered && log->gaps().first()) co_return ReplicaErrc::kafka_storage_error;
+    if (!recovered) co_return recovered.error();
+    co_return co_await read(fetch, reader);
+  }
+  set_records(*response, std::move(*slice));
+  if (reader.follower != kNoNode && fetch.counts_as_fetch && !core_.has_led_since(leader_epoch))
+    co_return ReplicaErrc::not_leader_or_follower;  // The logs may differ now.
+  const auto ended = end_response(fetch, reader, end_offset, *response);
+  if (!ended) co_return ended.error();
+  co_return response;
 }
 
 Task<Result<PartitionRead>> PartitionReader::read_remote(PartitionFetch fetch, FetchReader reader,
@@ -246,7 +279,8 @@ Result<void> PartitionReader::record_follower(const PartitionFetch& fetch, const
       core_.host.shard.clock().now());
   if (outcome.verdict != storage::FollowerVerdict::recorded) return ReplicaErrc::not_leader_or_follower;
   const auto& effects = outcome.effects;
-  if (effects.high_watermark || effects.proposal || effects.low_watermark_moved) core_.carry_out(effects);
+  const bool is_unusual = effects.proposal || effects.low_watermark_moved;
+  if (is_unusual || effects.high_watermark) core_.carry_out(effects, is_unusual ? Move::any : Move::high_watermark);
   if (core_.state.has_lagging_follower()) core_.partition.log_moved();  // It may have lost records: check the ISR.
   return ok();
 }

@@ -20,6 +20,13 @@ class PartitionReader {
   // unknown_leader_epoch, not_leader_or_follower, offset_out_of_range, or an error of the disk.
   Task<Result<PartitionRead>> read(PartitionFetch fetch, FetchReader reader);
 
+  // Returns false if the fetch can get no records, because the reader has all or the response is full.  Then
+  // respond_without_records() does what read() would, except that it does not count `readable_bytes`.
+  bool has_to_read(const PartitionFetch& fetch, const FetchReader& reader) const;
+  Result<PartitionRead> respond_without_records(const PartitionFetch& fetch, const FetchReader& reader);
+  // Gives a response the present offsets and number of moves.
+  void update_offsets(PartitionRead& response) const;
+
   // As PartitionState::follower_stayed_caught_up().
   void follower_stayed_caught_up(NodeId follower, Offset offset, Instant time) {
     core_.state.follower_stayed_caught_up(follower, offset, time);
@@ -38,6 +45,9 @@ class PartitionReader {
                                              bool leader_only) const;
 
  private:
+  Result<PartitionRead> begin_response(const PartitionFetch& fetch, const FetchReader& reader);
+  Result<void> end_response(const PartitionFetch& fetch, const FetchReader& reader, Offset end_offset,
+                            PartitionRead& response);
   Task<Result<PartitionRead>> read_remote(PartitionFetch fetch, FetchReader reader, PartitionRead response);
   Task<Result<std::optional<storage::TimestampedOffset>>> search_by_time(std::int64_t timestamp, LookupTime time);
   Result<void> check_follower(const PartitionFetch& fetch, const FetchReader& reader) const;

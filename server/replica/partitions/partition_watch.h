@@ -1,8 +1,13 @@
 #pragma once
 
+#include <cstdint>
+
 #include <boost/intrusive/list.hpp>
 
 namespace muir::server {
+
+// What a move has changed.  The first two happen for every batch, and mean that nothing else has changed.
+enum class Move : std::uint8_t { log_end, high_watermark, any };
 
 // Is notified when a partition has moved: its end, its watermarks, its leader or its existence has changed.
 // Partition::watch() and Partition::watch_next_move() say when.
@@ -11,6 +16,8 @@ class PartitionWatch
     : public boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
  public:
   virtual void partition_moved() = 0;
+  // Returns whether a watch for the next move continues instead of being notified.
+  virtual bool outlasts(Move) { return false; }
 
  protected:
   ~PartitionWatch() = default;
@@ -33,13 +40,15 @@ class PartitionWatches {
     }
   }
 
-  // Removes each watch, and then notifies it.
-  void tell_once() {
+  // Removes each watch that does not outlast the move, and then notifies it.
+  void tell_once(Move move = Move::any) {
+    List remaining;
     while (!watches_.empty()) {
       PartitionWatch& watch = watches_.front();
       watches_.pop_front();
-      watch.partition_moved();
+      watch.outlasts(move) ? remaining.push_back(watch) : watch.partition_moved();
     }
+    watches_.swap(remaining);
   }
 
   bool empty() const { return watches_.empty(); }

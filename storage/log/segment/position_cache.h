@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 
+#include "storage/log/segment/recent_copy.h"
 #include "wire/base/ids.h"
 
 namespace muir::storage {
@@ -26,8 +27,11 @@ class PositionCache {
     return std::nullopt;
   }
 
+  RecentCopy& recent_copy() { return recent_copy_; }
+
   void clear() {
     marks_.reset();
+    recent_copy_ = {};
     ++clearings_;
   }
 
@@ -42,6 +46,7 @@ class PositionCache {
   };
   using Marks = std::array<Mark, 32>;
   std::unique_ptr<Marks> marks_;  // Nothing in a log that nobody uses.
+  RecentCopy recent_copy_;
   std::size_t next_ = 0;
   std::uint32_t clearings_ = 0;
 };
