@@ -41,6 +41,8 @@ muir_test_program(trace_recorder test LINK wire SOURCES ${differential} protocol
 # For LD_PRELOAD.  harness/test_targets.py builds them by their file names.
 add_library(slow_syncs MODULE bench/slow_syncs.cc)
 add_library(count_locks MODULE protocol/shards/count_locks.cc)
-set_target_properties(slow_syncs count_locks PROPERTIES PREFIX "" SUFFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+add_library(count_calls MODULE protocol/shards/count_calls.cc)
+set_target_properties(slow_syncs count_locks count_calls PROPERTIES PREFIX "" SUFFIX ""
+                      LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
 add_subdirectory(faults/simulation/mutants)

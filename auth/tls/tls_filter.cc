@@ -52,7 +52,7 @@ class TlsFilter::Call {
   Call(TlsFilter& filter, ByteView& in, OwnedBytes& out) : bio_(::SSL_get_rbio(filter.ssl_.get())), in_(in) {
     io_ = {in, &out};
     ByteBio::attach(bio_, &io_);
-    ::ERR_clear_error();
+    if (::ERR_peek_error() != 0) ::ERR_clear_error();  // Clearing an empty queue costs four times as much.
   }
   Call(const Call&) = delete;
   Call& operator=(const Call&) = delete;
@@ -60,6 +60,8 @@ class TlsFilter::Call {
     in_ = io_.in;
     ByteBio::attach(bio_, nullptr);
   }
+
+  bool has_input() const { return !io_.in.empty(); }
 
  private:
   BIO* const bio_;
@@ -161,9 +163,11 @@ std::string TlsFilter::server_name() const {
 
 Result<std::size_t> TlsFilter::decrypt(ByteView& in, MutableByteView into, OwnedBytes& out) {
   if (failure_) return failure_;
+  // A read without bytes would allocate a buffer, and free it again.
+  if (in.empty() && ::SSL_has_pending(ssl_.get()) == 0) return std::size_t{0};
   const Call call(*this, in, out);
   std::size_t done = 0;
-  while (done < into.size()) {
+  while (done < into.size() && (call.has_input() || ::SSL_has_pending(ssl_.get()) == 1)) {
     std::size_t count = 0;
     const int result = ::SSL_read_ex(ssl_.get(), into.data() + done, into.size() - done, &count);
     if (result != 1) {

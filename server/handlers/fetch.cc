@@ -109,10 +109,12 @@ FetchSessionRequest session_of(RequestContext& ctx, const Request& request) {
       (request.session_epoch != kInitialFetchEpoch || ctx.may_see(auth::Operation::CLUSTER_ACTION, auth::kCluster));
   if (tenant != nullptr) session.tenant = tenant->name();
   session.payer = tenant;
+  if (request.topics.size() == 1) session.partitions.reserve(request.topics.front().partitions.size());
   for (const auto& topic : request.topics) {
+    const FetchTarget of_topic = target_of(ctx, topic.topic, topic.topic_id, 0);
     for (const auto& request_partition : topic.partitions) {
-      FetchPartition& partition = session.partitions.emplace_back();
-      partition.target = target_of(ctx, topic.topic, topic.topic_id, request_partition.partition);
+      FetchPartition& partition = session.partitions.emplace_back(of_topic);
+      partition.target.partition = PartitionId{request_partition.partition};
       partition.fetch_offset = Offset{request_partition.fetch_offset};
       partition.partition_max_bytes = request_partition.partition_max_bytes;
       partition.log_start_offset = Offset{request_partition.log_start_offset};
@@ -127,6 +129,12 @@ FetchSessionRequest session_of(RequestContext& ctx, const Request& request) {
     }
   }
   return session;
+}
+
+// Returns the topic that has the name of the target.  The lookup by id is faster.
+const TopicImage* topic_of(const MetadataImage& image, const FetchTarget& target) {
+  const TopicImage* const topic = target.topic_id.is_zero() ? nullptr : image.topics.find(target.topic_id);
+  return topic != nullptr && topic->name == target.topic ? topic : image.topics.find(target.topic.view());
 }
 
 // Checks whether the request may read a partition, and returns the id of its topic.  It is called again as long as the
@@ -144,7 +152,7 @@ class Admission {
     if (!from_follower_ && !ctx_->may_access_topic(target.topic)) {
       return HandlerErrc::topic_authorization_failed;
     }
-    const TopicImage* topic = ctx_->services().metadata.image()->topics.find(target.topic.view());
+    const TopicImage* topic = topic_of(*ctx_->services().metadata.image(), target);
     const auto key = find_partition(topic, target.partition.value);
     if (!key) return ReplicaErrc::unknown_topic_or_partition;
     // A session stores names, and the topic may have been deleted and created again since.
@@ -215,8 +223,7 @@ void count_fetched(RequestContext& ctx, const FetchedPartition& fetched, NodeId 
   const std::uint64_t bytes = fetched.read.records.size_bytes;
   const ErrorCode error = to_wire(fetched.error);
   const bool has_failed = error == ErrorCode::UNKNOWN_SERVER_ERROR || error == ErrorCode::CORRUPT_MESSAGE;
-  const TopicImage* const topic =
-      bytes > 0 || has_failed ? ctx.image().topics.find(fetched.target.topic.view()) : nullptr;
+  const TopicImage* const topic = bytes > 0 || has_failed ? topic_of(ctx.image(), fetched.target) : nullptr;
   if (topic == nullptr) return;
   if (has_failed) return count_event(topic->id, TopicEvent::failed_fetches);
   if (replica.value < 0) return count_event(topic->id, TopicEvent::bytes_out, bytes);
@@ -309,10 +316,10 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   };
   const auto cancellation = std::make_shared<FetchCancellation>();
   ctx.session().waiting_fetch = cancellation;
-  const FetchAdmission admission = Admission(ctx, from_follower || (is_for_repair(request) && ctx.may_act_as_node()));
+  FetchAdmission admission = Admission(ctx, from_follower || (is_for_repair(request) && ctx.may_act_as_node()));
   Fetcher& fetcher = ctx.services().get<BrokerServices>().fetcher;
   ctx.session().affinity.note(fetcher.shard_for(query.session));
-  const auto outcome = co_await fetcher.fetch(std::move(query), admission, topic_name_of, cancellation);
+  const auto outcome = co_await fetcher.fetch(std::move(query), std::move(admission), topic_name_of, cancellation);
   ctx.session().waiting_fetch = nullptr;
   if (outcome.error == ReplicaErrc::fetch_cancelled) co_return Response{};  // The connection has closed.
   if (ctx.measures != nullptr) ctx.measures->waited = outcome.waited;

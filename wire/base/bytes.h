@@ -7,6 +7,8 @@
 #include <type_traits>
 #include <vector>
 
+#include <boost/endian/conversion.hpp>
+
 namespace muir {
 
 // Bytes that somebody else owns, and for how long its owner says.
@@ -21,16 +23,13 @@ inline std::string_view as_text(ByteView bytes) { return {reinterpret_cast<const
 // Big-endian integers, as Kafka's wire and files carry them.  `at` points to sizeof(Int) readable (writable) bytes.
 template <class Int>
 Int load_big_endian(const std::byte* at) {
-  std::make_unsigned_t<Int> value = 0;
-  for (std::size_t i = 0; i < sizeof(Int); ++i)
-    value = (value << (sizeof(Int) > 1 ? 8 : 0)) | std::to_integer<std::uint8_t>(at[i]);
-  return static_cast<Int>(value);
+  return boost::endian::endian_load<Int, sizeof(Int), boost::endian::order::big>(
+      reinterpret_cast<const unsigned char*>(at));
 }
 
 template <class Int>
 void store_big_endian(std::byte* at, Int value) {
-  const auto bits = static_cast<std::make_unsigned_t<Int>>(value);
-  for (std::size_t i = 0; i < sizeof(Int); ++i) at[i] = static_cast<std::byte>(bits >> (8 * (sizeof(Int) - 1 - i)));
+  boost::endian::endian_store<Int, sizeof(Int), boost::endian::order::big>(reinterpret_cast<unsigned char*>(at), value);
 }
 
 }  // namespace muir

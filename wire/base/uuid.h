@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "wire/base/bytes.h"
 #include "wire/base/result.h"
 
 namespace muir {
@@ -29,7 +30,13 @@ struct Uuid {
   std::string to_string() const;
   bool is_zero() const { return *this == Uuid{}; }
 
-  auto operator<=>(const Uuid&) const = default;
+  std::uint64_t half(std::size_t index) const { return load_big_endian<std::uint64_t>(bytes.data() + 8 * index); }
+
+  // The order is that of the bytes.
+  bool operator==(const Uuid& other) const { return half(0) == other.half(0) && half(1) == other.half(1); }
+  std::strong_ordering operator<=>(const Uuid& other) const {
+    return half(0) != other.half(0) ? half(0) <=> other.half(0) : half(1) <=> other.half(1);
+  }
 };
 
 inline const Uuid kZeroUuid{};

@@ -257,7 +257,8 @@ class Records(Keeping):
             for _ in range(8):
                 side.produce(name, [bytes(size)])
         eventually("all records are only remote",
-                   lambda: not any(path.stat().st_size for name in ("small", "large") for path in side.nodes[0].data.glob(f"{name}-0/*.log")))
+                   lambda: not any(path.stat().st_size for name in ("small", "large")
+                                   for path in side.nodes[0].data.glob(f"{name}-0/*.log")))
         for name in "small", "large":
             logs.delete_records(side, name, 8)
         self.assertEqual(len(self.undeleted("small")), 8)

@@ -48,7 +48,8 @@ def of_group_type(name: str, join: str, description: str) -> list[Check]:
 FURTHER_CHECKS: list[Check] = [
     check("AddRaftVoter", CLUSTER, ALTER, f"AddRaftVoter v0 {{{VOTER}, timeoutMs: 1000, listeners: [{{name: C, host: h, port: 1}}]}}"),
     check("RemoveRaftVoter", CLUSTER, ALTER, f"RemoveRaftVoter v0 {{{VOTER}}}"),
-    check("AlterUserScramCredentials", CLUSTER, ALTER, "AlterUserScramCredentials v0 {deletions: [{name: nobody, mechanism: 1}], upsertions: []}"),
+    check("AlterUserScramCredentials", CLUSTER, ALTER,
+          "AlterUserScramCredentials v0 {deletions: [{name: nobody, mechanism: 1}], upsertions: []}"),
     check("DeleteTopics by id, its name", TOPIC, DESCRIBE, "DeleteTopics v6 {timeoutMs: 5000, topics: [{name: null, topicId: @id}]}"),
     *of_group_type("ConsumerGroup", JOIN_CONSUMER, "ConsumerGroupDescribe v1"),
     *of_group_type("ShareGroup", JOIN_SHARE, "ShareGroupDescribe v1"),

@@ -4,6 +4,8 @@
 #include <limits>
 #include <utility>
 
+#include <boost/container/small_vector.hpp>
+
 namespace muir::server {
 namespace {
 
@@ -90,17 +92,17 @@ void FetchSession::wake_all() {
 }
 
 std::vector<FetchPartition> FetchSession::active(const TopicNameOf& topic_name_of) {
-  std::vector<FetchPartition*> in_order;
-  for (const FetchSlotId slot : std::exchange(active_, {})) {
+  boost::container::small_vector<FetchPartition*, 16> in_order;
+  for (const FetchSlotId slot : active_) {
     const auto found = partitions_.find(slot);
     if (found != partitions_.end() && !found->second.is_idle) in_order.push_back(&found->second.wanted);
   }
+  active_.clear();
   std::ranges::sort(in_order, {}, &FetchPartition::turn);
   in_order.erase(std::unique(in_order.begin(), in_order.end()), in_order.end());
 
   std::vector<FetchPartition> active;
   active.reserve(in_order.size());
-  active_.reserve(in_order.size());
   for (FetchPartition* wanted : in_order) {
     // A name stays after the deletion of its topic.  That can be undeleted under another.
     const bool may_have_failed = topic_name_of && partitions_.at(wanted->slot).high_watermark == kNoOffset;

@@ -1,7 +1,6 @@
 #include "server/replica/fetching/fetcher.h"
 
 #include <algorithm>
-#include <iterator>
 
 #include "server/replica/fetching/fetch_round.h"
 #include "server/runtime/metrics/shard_metrics.h"
@@ -40,22 +39,19 @@ std::uint64_t turn_of(const FetchItem& item) { return item.wanted.turn; }
 // Marks the items that have moved as stale, and adds those that were idle.  `items` stays ordered by turn.
 void take_moved(FetchWatches& watches, FetchContext& context, const FetchAdmission& admission,
                 std::vector<FetchItem>& items) {
-  std::vector<FetchItem> woken;
+  const auto known = std::ssize(items);
   for (const FetchSlotId slot : watches.take_moved()) {
     const FetchPartition* const wanted = context.wake(slot);
     if (wanted == nullptr) continue;
-    const auto item = std::ranges::lower_bound(items, wanted->turn, {}, turn_of);
-    if (item == items.end() || item->wanted.slot != slot) {
+    const auto item = std::ranges::lower_bound(items.begin(), items.begin() + known, wanted->turn, {}, turn_of);
+    if (item == items.begin() + known || item->wanted.slot != slot) {
       // An error that occurs during the wait ends it.
-      woken.emplace_back(admit(*wanted, admission)).is_refused = false;
+      items.emplace_back(admit(*wanted, admission)).is_refused = false;
     } else if (!item->answer.error) {
       item->is_stale = true;
     }
   }
-  std::ranges::sort(woken, {}, turn_of);
-  const auto first_woken =
-      items.insert(items.end(), std::make_move_iterator(woken.begin()), std::make_move_iterator(woken.end()));
-  std::ranges::inplace_merge(items, first_woken, {}, turn_of);
+  if (!std::ranges::is_sorted(items, {}, turn_of)) std::ranges::sort(items, {}, turn_of);
 }
 
 // A follower cannot add a partition to a request that waits.  While producers wait for that, its requests wait briefly.
@@ -170,7 +166,7 @@ Task<FetchOutcome> Fetcher::run(FetchQuery& query, FetchAdmission& admission, To
   }
 
   std::vector<FetchItem> items;
-  items.reserve(context->partitions().size());
+  items.reserve(context->partitions().size() + 1);  // A wait usually wakes one more.
   TurnBudget budget;
   for (const FetchPartition& wanted : context->partitions()) {
     if (budget.is_spent(1)) co_await budget.next();
