@@ -5,10 +5,13 @@
 With MUIR_WRITE_DOCS=1 it writes that page.
 """
 
+import itertools
 import os
 import re
 import tempfile
+import textwrap
 import unittest
+from typing import NamedTuple
 
 from harness.broker_process import Broker
 from harness.exposition import Metrics, get, scrape
@@ -37,6 +40,8 @@ UNSEEN_LABELS = {"muir_tenant_certificate_": {"tenant", "use"},
                  "kafka_server_fetcherlagmetrics_": {"clientId", "topic", "partition"}, "muir_encryption_": {"tenant"},
                  "kafka_server_fetcherstats_": {"clientId", "brokerHost", "brokerPort"},
                  "muir_certificate_": {"listener", "use", "subject"}}
+# A metric with Kafka's name keeps its text if that matches: it is constant, is about shards in place of threads, or counts less.
+DIFFERS = r"^Always 0|\bshard|is not read|are left out"
 
 INTRODUCTION = """\
 # Metrics
@@ -44,8 +49,12 @@ INTRODUCTION = """\
 All that `/metrics` of a node with both roles exports. [Monitoring](../operate/monitoring.md) says how to read them. The test
 `compat/monitoring/metrics` writes this page from the program's own descriptions if `MUIR_WRITE_DOCS=1` is set.
 
-A *summary* has recent quantiles under its name, and the number of all values as `NAME_count_total`. The names that
-begin with `muir_tenant_` need `muir.tenants.listeners`. Only a proxy has those that begin with `muir_proxy_`.
+Metrics that are as in Apache Kafka or kafka_exporter are only named, after their type and their labels. The lines `# HELP`
+of `/metrics` describe each one, as in `curl 'http://HOST:PORT/metrics?prefix=kafka_log_'` on the admin listener.
+
+A name is that of its section, followed by its entry. A *summary* has recent quantiles under its name, and the number
+of all values as `NAME_count_total`. The names that begin with `muir_tenant_` need `muir.tenants.listeners`. Only a proxy has
+those that begin with `muir_proxy_`.
 """
 
 
@@ -55,15 +64,22 @@ def section_of(name: str) -> str:
     return found[0]
 
 
-def page_of(metrics: Metrics) -> str:
+class Entry(NamedTuple):
+    name: str
+    kind: str
+    labels: list[str]
+    meaning: str
+
+    def is_as_in_kafka(self) -> bool:
+        return self.name.startswith("kafka_") and not re.search(DIFFERS, self.meaning)
+
+
+def entries_of(metrics: Metrics) -> list[Entry]:
     helps = dict(line.split(" ", 3)[2:] for line in metrics.text.split("\n") if line.startswith("# HELP "))
-    shapes, page, last_prefix = metrics.shapes(), INTRODUCTION, ""
+    shapes, entries = metrics.shapes(), []
     for name in sorted(helps, key=lambda one: (section_of(one), one)):
         if name.removesuffix("_count_total") in helps.keys() - {name}:
             continue
-        if section_of(name) != last_prefix:
-            last_prefix = section_of(name)
-            page += f"\n## `{last_prefix}`\n\n| name | type | labels | meaning |\n|--|--|--|--|\n"
         series = shapes.get(name) or shapes.get(f"{name}_count") or ("", set())
         labels = {label for names in series[1] for label in names.split(",")} - {"-", "quantile"}
         if name.startswith(TOPICS) and re.search("total.*requests|failed", name):
@@ -72,8 +88,27 @@ def page_of(metrics: Metrics) -> str:
         if re.match("kafka_server_(produce|fetch|request|controllermutation)_", name):
             labels |= {"user", "client_id"}  # Only clients with a quota have series.
         kind = "summary" if f"{name}_count_total" in helps else metrics.types[name]
-        page += f"| `{name.removeprefix(last_prefix)}` | {kind} | {', '.join(sorted(labels))} | {helps[name]} |\n"
-    return page
+        entries.append(Entry(name, kind, sorted(labels), helps[name]))
+    return entries
+
+
+def text_of_section(prefix: str, entries: list[Entry]) -> str:
+    lists: dict[str, list[str]] = {}
+    rows = ""
+    for one in entries:
+        name, labels = f"`{one.name.removeprefix(prefix)}`", ", ".join(one.labels)
+        if one.is_as_in_kafka():
+            lists.setdefault(f"{one.kind} ({labels})" if labels else one.kind, []).append(name)
+        else:
+            rows += f"| {name} | {one.kind} | {labels} | {one.meaning} |\n"
+    items = "".join(textwrap.fill(f"- {shape}: {', '.join(names)}", 120, subsequent_indent="  ") + "\n" for shape, names in lists.items())
+    table = rows and f"| name | type | labels | meaning |\n|--|--|--|--|\n{rows}"
+    return "".join(f"\n{part}" for part in (f"## `{prefix}`\n", items, table) if part)
+
+
+def page_of(metrics: Metrics) -> str:
+    sections = itertools.groupby(entries_of(metrics), lambda one: section_of(one.name))
+    return INTRODUCTION + "".join(text_of_section(prefix, list(entries)) for prefix, entries in sections)
 
 
 def metrics_of_a_tenant() -> str:
