@@ -142,16 +142,22 @@ class Findings:
         return {"machine": self.machine, "options": vars(self.options), "failures": self.failures,
                 "figures": [{**dataclasses.asdict(figure), "verdict": figure.verdict} for figure in self.figures], "raw": self.raw}
 
-    def table(self) -> str:
-        rows = (f"| {one.what} | {one.measured} | {one.detail} |" for one in self.figures)
+    def table(self, as_range: bool = False) -> str:
+        rows = [f"| {one.what} | {one.measured} | {one.detail} |" for one in self.figures]
+        if as_range:
+            ends = {"lowest": min(self.figures, key=lambda one: one.value), "highest": max(self.figures, key=lambda one: one.value)}
+            rows = [f"| {end} of {len(self.figures)}: {one.what} | {one.measured} | {one.detail} |" for end, one in ends.items()]
         return "\n".join(("| | measured | |", "|---|---|---|", *rows, "", f"Measured on {hardware(self.machine)}."))
 
-    def finish(self) -> int:
-        """Prints all figures again.  Returns the exit status, which is 1 if a part failed.  A missed target is no failure."""
+    def finish(self, as_range: bool = False) -> int:
+        """Prints all figures again.  Returns the exit status, which is 1 if a part failed.  A missed target is no failure.
+
+        With `as_range`, the page gets only the lowest and the highest figure.
+        """
         print("\n== results", *self.figures, *(f"FAILED {failure}" for failure in self.failures), f"raw data: {self.path}",
               sep="\n", flush=True)
         if getattr(self.options, "publish", None) and self.figures:
-            replace_block(self.options.publish, self.command, self.table())
+            replace_block(self.options.publish, self.command, self.table(as_range))
         return int(bool(self.failures))
 
 

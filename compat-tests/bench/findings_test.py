@@ -44,6 +44,12 @@ class Results(unittest.TestCase):
         stored = json.loads(findings.path.read_text(encoding="utf-8"))
         self.assertEqual(([figure["what"] for figure in stored["figures"]], stored["failures"]), (["early", "late"], ["first: no space"]))
 
+    def test_a_range_has_the_lowest_and_the_highest_figure(self) -> None:
+        findings = Findings("x", argparse.Namespace(raw=self.folder / "raw.json"), str(self.folder))
+        findings.figures = [Figure("a", 2), Figure("b", 3), Figure("c", 1)]
+        self.assertEqual(findings.table(as_range=True).split("\n")[2:5],
+                         ["| lowest of 3: c | 1.00 |  |", "| highest of 3: b | 3.00 |  |", ""])
+
     def test_a_command_replaces_only_its_own_block(self) -> None:
         page, text = self.folder / "page.md", "a\n<!-- Written by ./dev bench x. -->\n\nold\n\n<!-- End of ./dev bench x. -->\nb\n"
         page.write_text(text, encoding="utf-8")

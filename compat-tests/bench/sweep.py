@@ -125,7 +125,7 @@ def main() -> int:
         for point in points:
             with findings.part(f"preparing {point}"):
                 measure(turns, [ours, theirs], point)
-        return findings.finish()
+        return findings.finish(as_range=True)
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # test compat/isolation/attempts/broker tier=first seconds=600: {} broker
 # test compat/isolation/attempts/proxy tier=deep seconds=600: {} proxy
-"""Runs the attempts of one tenant against its neighbour that docs/internals/tenant-isolation.md lists."""
+"""Runs the attempts of one tenant against its neighbour: docs/internals/tenant-isolation.md."""
 
 import sys
 
