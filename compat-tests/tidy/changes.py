@@ -15,7 +15,7 @@ from harness.test_cache import CACHE
 from source_tree import Library, libraries_of, library_of, used_by
 
 PASSED = CACHE / "passed-commit"
-WITHOUT_EFFECT_ON_FUZZERS = ("docs/", "docker/", "compat-tests/", "README.md", "CONTRIBUTING.md", "SECURITY.md")
+WITHOUT_EFFECT_ON_FUZZERS = ("docs/", "docker/", "compat-tests/")
 
 
 def git(*words: str) -> str:
@@ -40,7 +40,8 @@ def changed_files() -> set[str] | None:
 def affected(libraries: dict[str, Library], changed: set[str] | None, kind: str) -> set[str]:
     """Some unit tests read the manual, or samples of compat-tests."""
     harmless = WITHOUT_EFFECT_ON_FUZZERS if kind == "fuzz" else ()
-    touched = {library_of(name, libraries) for name in changed or () if not name.startswith(harmless)}
+    touched = {library_of(name, libraries) for name in changed or ()
+               if not name.startswith(harmless) and not (kind == "fuzz" and name.endswith(".md"))}
     if changed is None or None in touched:
         return set(libraries)
     return {name for name in libraries if touched & {name, *used_by(name, libraries)}}

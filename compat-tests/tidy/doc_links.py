@@ -13,7 +13,7 @@ CODE = re.compile(r"(`+)[^`]+?\1")
 HEADING = re.compile(r"^#{1,6} +(.+?) *$", re.MULTILINE)
 LINK = re.compile(r"\]\(([^)\s]+)(?: \"[^\"]*\")?\)|^\[[^\]]+\]: +(\S+)|<(?:img|a) [^>]*(?:src|href)=\"([^\"]+)\"", re.MULTILINE)
 # Not after a slash or a colon: that is a part of a URL, or a file of an earlier commit (COMMIT:PATH).
-NAMED_PAGE = re.compile(r"(?<![\w/:.-])(?:\.\./)*(docs/[\w./-]+\.md(?:#[\w-]+)?)")
+NAMED_PAGE = re.compile(r"(?<![\w/:.-])(?:\.\./)*((?:docs|wire|storage|auth|server|cmake)/[\w./-]+\.md(?:#[\w-]+)?)")
 INVENTS_PAGES = {"tidy_test.py"}
 
 
@@ -54,7 +54,7 @@ def check(tree: SourceTree) -> Iterator[str]:
         for link in sorted(links):
             if fault := fault_of(link, path, path.parent, tree.root):
                 yield f"{name}: links to {link}, {fault}"
-        named = set(NAMED_PAGE.findall(text)) if "docs/" in text else set()
+        named = set(NAMED_PAGE.findall(text)) if ".md" in text else set()
         for page in sorted(page for page in named if not any(link.endswith(page) for link in links)):
             if fault := fault_of(page, path, tree.root, tree.root):
                 yield f"{name}: names {page}, {fault}"

@@ -90,6 +90,7 @@ class Runners(unittest.TestCase):
     def test_a_change_affects_its_library_and_those_above_and_an_unknown_one_all(self) -> None:
         libraries = {"a": Library([], []), "b": Library(["a"], []), "c": Library(["b"], [])}
         for changed, kind, names in [({"b/x.h"}, "fuzz", "bc"), ({"README.md"}, "fuzz", ""), ({"README.md"}, "unit", "abc"),
+                                     ({"b/x.md"}, "fuzz", ""),
                                      ({"cmake/x"}, "fuzz", "abc"), (None, "fuzz", "abc"), (set(), "unit", "")]:
             self.assertEqual(affected(libraries, changed, kind), set(names))
 

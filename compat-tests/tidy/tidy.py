@@ -5,6 +5,7 @@
 import pathlib
 import sys
 
+import doc_index
 import doc_links
 import doc_paths
 import includes
@@ -22,6 +23,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 def complaints(root, api_names=()):
     tree = SourceTree(root)
     libraries = libraries_of(tree.root)
+    yield from doc_index.check(tree)
     yield from doc_links.check(tree)
     yield from doc_paths.check(tree)
     yield from includes.check(tree, libraries)

@@ -95,6 +95,19 @@ class Tidy(unittest.TestCase):
             self.assert_flags({name: "// See `docs/start/a.md`.\n"}, name, "docs/start/a.md")
         self.assert_flags({"docs/a.md": "# A\n", "wire/base/a.cc": "// See docs/a.md#b.\n"}, "docs/a.md#b", "heading")
 
+    def test_flags_a_source_that_names_a_missing_page_beside_the_code(self) -> None:
+        self.assert_flags({"wire/base/a.cc": "// Format: storage/log/a.md.\n"}, "wire/base/a.cc", "storage/log/a.md")
+
+    def test_flags_a_page_or_a_decision_that_cannot_be_found(self) -> None:
+        index, page, section = "docs/internals/README.md", "[a](../../wire/a.md)\n", "[b](../../wire/a.md#adr-001-b)\n"
+        good = {index: page + section, "wire/a.md": "## ADR 001: B\n", "wire/base/a.cc": "// See ADR 001.\n"}
+        self.assertEqual(self.complaints(good), [])
+        self.assert_flags({**good, index: section}, index, "wire/a.md")
+        self.assert_flags({**good, index: page}, index, "ADR 001")
+        self.assert_flags({**good, "wire/base/a.cc": "// See ADRs 001 and 002.\n"}, "wire/base/a.cc", "ADR 002")
+        self.assert_flags({**good, index: page + section + "[c](../../wire/a.md#adr-001-c)\n",
+                           "wire/a.md": "## ADR 001: B\n## ADR 001: C\n"}, "ADR 001", "also in")
+
     def test_flags_an_include_not_spelled_from_the_root(self):
         self.assert_flags({"wire/base/a.cc": '#include "result.h"\n'}, "result.h", "root")
 
