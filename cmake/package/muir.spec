@@ -65,7 +65,12 @@ fi
 %doc /usr/share/man/man1/*
 %dir /usr/share/doc/muir
 %doc /usr/share/doc/muir/*.md
+%doc /usr/share/doc/muir/auth
+%doc /usr/share/doc/muir/cmake
 %doc /usr/share/doc/muir/docs
+%doc /usr/share/doc/muir/server
+%doc /usr/share/doc/muir/storage
+%doc /usr/share/doc/muir/wire
 %doc /usr/share/doc/muir/muir.cdx.json
 %license /usr/share/doc/muir/LICENSE
 %license /usr/share/doc/muir/licences

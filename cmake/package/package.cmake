@@ -17,8 +17,14 @@ set(MUIR_SCRATCH \"${CMAKE_BINARY_DIR}/help\")
 set(MUIR_MANDIR \"${CMAKE_INSTALL_MANDIR}\")
 set(MUIR_DATADIR \"${CMAKE_INSTALL_DATADIR}\")" COMPONENT documentation)
 install(SCRIPT ${package_dir}/install_help.cmake COMPONENT documentation)
-install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT documentation FILES_MATCHING PATTERN "*.md" PATTERN "*.webp"
-        PATTERN adr EXCLUDE)
+install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT documentation FILES_MATCHING PATTERN "*.md" PATTERN "*.webp")
+# The manual links to the formats and decisions, which are beside their code.
+file(GLOB_RECURSE design_pages CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR}
+     auth/*.md cmake/*.md server/*.md storage/*.md wire/*.md)
+foreach(page IN LISTS design_pages)
+  get_filename_component(page_folder ${page} DIRECTORY)
+  install(FILES ${page} DESTINATION ${CMAKE_INSTALL_DOCDIR}/${page_folder} COMPONENT documentation)
+endforeach()
 install(DIRECTORY docs/operate/monitoring DESTINATION ${CMAKE_INSTALL_DATADIR}/muir COMPONENT documentation)
 install(CODE "set(MUIR_BINDIR \"${CMAKE_INSTALL_BINDIR}\")
 set(MUIR_SYSCONFDIR \"${CMAKE_INSTALL_SYSCONFDIR}\")
