@@ -35,7 +35,7 @@ MIGRATION, MIGRATE_CHECK = "docs/start/migration.md", "docs/start/migrate-check.
 AUTHENTICATION, ACLS, QUOTAS = "docs/secure/authentication.md", "docs/secure/acls.md", "docs/secure/quotas.md"
 SECURITY, HOSTING, KUBERNETES = "docs/secure/security.md", "docs/start/hosting.md", "docs/start/kubernetes.md"
 STRIMZI, TEST_BROKER, AUTHORIZERS = "docs/start/strimzi.md", "docs/start/test-broker.md", "docs/secure/authorizers.md"
-STRIMZI_OAUTH, OAUTH_CLIENT = "docs/secure/strimzi-oauth.md", "docs/secure/oauth-client.md"
+STRIMZI_OAUTH, OAUTH_CLIENT, MOVE = "docs/secure/strimzi-oauth.md", "docs/secure/oauth-client.md", "docs/start/move-by-link.md"
 
 # The sections whose blocks each test follows.
 FOLLOWED: dict[str, tuple[str, ...]] = {
@@ -84,12 +84,12 @@ ELSEWHERE = [
     (MIGRATION, "undo 1", "kubernetes_test.py", AS_IT_STANDS),
     (MIGRATE_CHECK, "sudo -u kafka", "migration_guide_test.py", "runs the check by runuser"),
     (AUTHENTICATION, "ldap_servers:", "plain_verifier_test.py", "runs saslauthd with such settings"),
-    (HOSTING, "./dev build", None, "the tests have been built, and their packages installed, in the same way"),
     *((HOSTING, start, "hosting_page_test.py", AS_IT_STANDS) for start in (
         "for name in host", "cat > broker.properties", "muir broker", "for name in acme zenith; do\n  muir", "muir tenant alter",
         "for name in acme zenith; do\n  cat", "$ muir consume", "$ curl", "cat > bills.sh", "$ sh bills.sh",
         "$ muir tenant describe")),
-    ("docs/start/move-by-link.md", "muir link create shop", "manual_test.py", "runs it without a proxy"),
+    *((MOVE, start, "manual_test.py", "runs it with a short watch") for start in ("cat > proxy.properties", "muir link check move")),
+    (MOVE, "muir link create shop", "manual_test.py", "runs it without a proxy"),
     (STRIMZI, "docker build", "strimzi_cases.py", "rolls pods to that image, under a stand-in for the operator"),
     (STRIMZI, "config.providers=", "providers_test.py", "resolves such variables with a mock of the API server"),
     (TEST_BROKER, "docker build", None, "no test has Docker; modules_test.py builds the image by buildah"),

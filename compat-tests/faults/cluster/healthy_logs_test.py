@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # test compat/cluster/healthy_logs tier=deep seconds=600
-"""No defence acts or warns while all files are intact: docs/operate/defences.md."""
+"""No defence acts or warns while all files are intact: docs/operate/damaged-logs.md."""
 
 import contextlib
 import re

@@ -5,6 +5,7 @@
 The commands are taken from the page.  A run of all tests fails if the page has a block that none of them has run.
 """
 
+import json
 import pathlib
 import re
 import shutil
@@ -104,7 +105,8 @@ class Recovery(RecoveryCase):
         node.kill()
         self.wipe(node)
         eventually("another controller leads", lambda: all(active_controller(one.address) in (1, 2) for one in others))
-        directory_id = re.findall(rf"(?m)^{node.node_id}\s+(\S+)", self.follow(DYNAMIC, 1, node))[0]
+        voters = json.loads(self.follow(DYNAMIC, 1, node))["voters"]
+        directory_id, = (voter["directory_id"] for voter in voters if voter["id"] == node.node_id)
         self.follow(DYNAMIC, 2, node, ID=node.node_id, DIRECTORY_ID=directory_id)
         self.follow(DYNAMIC, 3, node)
         self.assertEqual(self.tools.replicas_of_quorum()[node.node_id][1], "Follower")

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # test compat/links/manual tier=deep seconds=900
-"""Runs the examples of docs/features/links.md and docs/operate/disaster-recovery.md."""
+"""Runs the examples of docs/start/move-by-link.md and docs/operate/disaster-recovery.md."""
 
 import json
 import os
@@ -35,8 +35,9 @@ class Manual(unittest.TestCase):
 
     def test_the_example_moves_its_client(self) -> None:
         linked = self.start(Linked(source_settings={"auto.create.topics.enable": "true"}))
-        blocks = blocks_of("features/links.md", {"localhost:9092": linked.source.bootstrap, "localhost:9192": linked.destination.bootstrap,
-                                                 "19092": str(free_port_range(PORTS_PER_LISTENER))})
+        *blocks, _waves = blocks_of("start/move-by-link.md", {
+            "localhost:9092": linked.source.bootstrap, "localhost:9192": linked.destination.bootstrap,
+            "19092": str(free_port_range(PORTS_PER_LISTENER))})
         output = self.shell("trap 'kill $!; wait $!' EXIT\n" + "".join(blocks))
         self.assertRegex(output, r"Writes paused for \d+ ms")
         self.assertEqual(re.findall(r"(?m)^(before|after)$", output), ["before", "after"])

@@ -56,7 +56,7 @@ class OnMock(RestoreCase):
         topic = self.topic().create()
         end = topic.fill_store(3)
         self.wait_for_plan(node, "offsets of events")
-        section = (ROOT / "docs/operate/tiered-recovery.md").read_text(encoding="utf-8").split("## Rehearse")[1]
+        section = (ROOT / "docs/operate/backup.md").read_text(encoding="utf-8").split("## Rehearse")[1]
         settings, commands = re.findall(r"```\w+\n(.*?)```", section, re.DOTALL)[:2]
         (self.folder / "drill.properties").write_text(settings + "".join(f"{k}={v}\n" for k, v in (of_drill | self.secrets).items()))
         (self.folder / "muir").symlink_to(muir_program())

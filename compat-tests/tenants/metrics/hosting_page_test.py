@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
 # test compat/tenants/hosting_page tier=deep seconds=400
-"""Runs docs/start/hosting.md as it stands, except for its ports and the block that builds Muir and installs packages."""
+"""Runs docs/start/hosting.md, and the test of its backup in docs/operate/backup.md, as they stand except for their ports."""
 
 import re
 import unittest
 
 from harness.paths import ROOT
 from harness.polling import eventually
-from tenants.lifecycle.manual_page import ManualPage, code_blocks
+from tenants.metrics.manual_page import ManualPage, code_blocks
 
 
 class HostingPage(ManualPage):
@@ -25,12 +25,13 @@ class HostingPage(ManualPage):
         wanted = [2 * (68 + len(f"an order of {name}")) for name in ("acme", "zenith")]
         eventually(lambda: f"one batch is written and read, not {traffic()}", lambda: traffic() == wanted, pause=0.5)
 
-    def test_two_customers_get_certificates_limits_and_bills(self) -> None:
-        install, *blocks = code_blocks((ROOT / "docs" / "start" / "hosting.md").read_text(encoding="utf-8"))
-        self.assertTrue(install.startswith("./dev build\n"))
+    def test_two_customers_get_certificates_limits_bills_and_a_backup(self) -> None:
+        hosting = (ROOT / "docs/start/hosting.md").read_text(encoding="utf-8")
+        backup = (ROOT / "docs/operate/backup.md").read_text(encoding="utf-8").split("### Test a copy\n")[1].split("\n#")[0]
+        *blocks, restore = code_blocks(hosting + backup)
         for block in blocks:
             if block.startswith("muir broker "):
-                self.start_broker(block)
+                broker = self.start_broker(block)
             elif block.startswith("$ "):
                 self.check_transcript(block)
             else:
@@ -38,6 +39,12 @@ class HostingPage(ManualPage):
         self.check_bills()
         consume = re.findall(r"muir consume .*", "".join(blocks))[0]
         self.assertIn("certificate", self.shell(consume.replace("acme.properties", "zenith.properties")).stderr)
+        self.must("sed s/acme.crt/zenith.crt/ acme.properties > intruder.properties")
+        at_zenith = consume.replace("acme.kafka", "zenith.kafka").replace("acme.properties", "intruder.properties")
+        self.assertIn("invalid credentials", self.shell(at_zenith).stderr)
+        broker.terminate()
+        broker.wait()
+        self.assertIn("an order of acme\n", self.must("trap 'kill $! 2>/dev/null || :' EXIT\n" + restore))
 
 
 if __name__ == "__main__":

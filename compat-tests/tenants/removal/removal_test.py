@@ -164,9 +164,9 @@ class Removal(unittest.TestCase):
         site = self.site
         site.create("rotating", {"super.users": "User:bob"})
         options = site.as_user("rotating", "bob")
-        page = (ROOT / "docs/features/access-removal.md").read_text().split("## Change a password without an outage")[1]
+        page = (ROOT / "docs/features/tenant-security.md").read_text().split("## Change a password without an outage")[1]
         add, check, remove = (block.replace("-b acme.kafka.localhost:9094 --command-config acme.properties", " ".join(options))
-                              for block in re.findall(r"```sh\n(.*?)```", page.split("\n## ")[0], re.S))
+                              for block in re.findall(r"```sh\n(.*?)```", page.split("\n##")[0], re.S))
 
         def shell(commands: str) -> str:
             return subprocess.run(["sh", "-ec", f'muir() {{ "{muir_program()}" "$@"; }}\n{commands}'], cwd=site.folder, check=True,

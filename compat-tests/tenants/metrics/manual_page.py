@@ -37,7 +37,7 @@ class ManualPage(unittest.TestCase):
         self.assertEqual(done.returncode, 0, commands + done.stderr)
         return done.stdout
 
-    def start_broker(self, command: str) -> None:
+    def start_broker(self, command: str) -> "subprocess.Popen[bytes]":
         log = self.folder / "broker.log"
         with log.open("wb") as output:
             broker = subprocess.Popen(command.split(), cwd=self.folder, env=self.environment, stdout=output,
@@ -46,3 +46,4 @@ class ManualPage(unittest.TestCase):
         self.addCleanup(broker.terminate)
         eventually("the broker starts", lambda: b"Kafka Server started" in log.read_bytes() or broker.poll() is not None)
         self.assertIsNone(broker.poll(), log.read_text())
+        return broker
