@@ -21,7 +21,7 @@ WITH_PROC = 'mount -t proc proc "$0/proc" && exec chroot "$0" sh -ec "cd /muir; 
 
 class FirstScreen(unittest.TestCase):
     def test_compiles_and_serves_a_first_record(self) -> None:
-        start, first_record = re.findall(r"```\n(.*?)```", (ROOT / "README.md").read_text(encoding="utf-8"), re.DOTALL)[:2]
+        start, first_record = re.findall(r"```sh\n(.*?)```", (ROOT / "README.md").read_text(encoding="utf-8"), re.DOTALL)[:2]
         root = CleanRoot(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="first-screen-"))) / "root")
         step("git", "clone", "--quiet", ROOT, root.inside("/muir"))
         with subprocess.Popen(["unshare", "--mount", "sh", "-c", WITH_PROC, root.path, start], env=ENVIRONMENT,
