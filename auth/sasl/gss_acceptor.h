@@ -11,7 +11,7 @@ namespace muir::auth {
 // The realm of /etc/krb5.conf, or of the file in KRB5_CONFIG; empty if it names none.  Reads files.
 std::string default_kerberos_realm();
 
-// Accepts clients of Kerberos as one service of this machine, by MIT's libgssapi_krb5 (docs/internals/adr/094).  Owner:
+// Accepts clients of Kerberos as one service of this machine, by MIT's libgssapi_krb5 (ADR 094).  Owner:
 // the listener's configuration; used from threads that may wait, one exchange a call.
 class GssAcceptor {
  public:

@@ -23,7 +23,7 @@ std::optional<KerberosName> parse_kerberos_name(std::string_view principal);
 // sasl.kerberos.principal.to.local.rules: which user a Kerberos principal is.  `DEFAULT` takes the primary of a
 // principal of the default realm; `RULE:[n:format](regex)s/pattern/replacement/g/L` makes a text of a principal with n
 // parts (of $0, the realm, $1 and $2), which must match the regex as a whole, rewrites it, and turns it into lower or
-// upper case.  The first rule that applies decides.  Patterns are matched in linear time (docs/internals/adr/081).
+// upper case.  The first rule that applies decides.  Patterns are matched in linear time (ADR 081).
 class KerberosShortNamer {
  public:
   // Fails with a sentence on a rule that could never work.

@@ -4,7 +4,7 @@
 #include <string_view>
 
 // `muir connection` uses a type of resource that Kafka does not have: DescribeConfigs lists the connections of one
-// broker or proxy, and IncrementalAlterConfigs closes them (docs/internals/formats/private-calls.md).
+// broker or proxy, and IncrementalAlterConfigs closes them (server/metadata/calls/private-calls.md).
 namespace muir::server {
 
 inline constexpr std::int8_t kConnectionResourceType = 67;

@@ -12,7 +12,7 @@
 #include "wire/base/bytes.h"
 #include "wire/base/owned_fd.h"
 
-// The sockets that a process passes to the next one in an upgrade in place (docs/internals/formats/upgrade-state.md).
+// The sockets that a process passes to the next one in an upgrade in place (server/process/upgrade/upgrade-state.md).
 namespace muir::server {
 
 struct Services;

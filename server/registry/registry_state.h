@@ -9,7 +9,7 @@
 
 namespace muir::server {
 
-// One record of `_schemas`: docs/internals/formats/schemas-topic.md.
+// One record of `_schemas`: server/registry/schemas-topic.md.
 struct RegistryRecord {
   static RegistryRecord of(const StoredSchema& schema);
   static RegistryRecord tombstone_of(const StoredSchema& schema);

@@ -22,7 +22,7 @@ struct ClientProof {
     return *session.proof;
   }
 
-  // These convert the password and the token for an Envelope: docs/internals/formats/private-calls.md.  Malformed bytes
+  // These convert the password and the token for an Envelope: server/metadata/calls/private-calls.md.  Malformed bytes
   // give null.
   std::string encode() const;
   static std::shared_ptr<ClientProof> decode(ByteView bytes, const std::string& user);

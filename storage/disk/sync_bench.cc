@@ -1,5 +1,5 @@
 // What a group commit costs: appends to many files, then all of them on stable storage.  By fdatasync, one call a file
-// on a number of threads, or by one syncfs; the figures chose what SyncThreads does (docs/internals/adr/067).
+// on a number of threads, or by one syncfs; the figures chose what SyncThreads does (ADR 067).
 //
 // The files are made in TEST_TMPDIR, else in the working directory: on a tmpfs the figures say nothing.
 #include <atomic>

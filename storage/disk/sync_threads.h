@@ -30,7 +30,7 @@ class SyncRequest {
 //
 // Group commit over many files: while few requests wait, each is synced by itself.  As soon as some more do, one syncfs
 // of the file system serves them all, and what is asked for meanwhile rides on the next round: the journal is
-// committed, and the device flushed, once a round instead of once a file (the figures are in docs/internals/adr/067).
+// committed, and the device flushed, once a round instead of once a file (the figures are in ADR 067).
 //
 // A syncfs also writes what nobody asked for.  So there is none while more than kUnsyncedBytesMax have been written
 // here lately (what is older than kWriteBackAge the kernel has written back by itself), nor during a SyncfsPause.  And

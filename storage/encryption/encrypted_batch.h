@@ -9,7 +9,7 @@
 namespace muir::storage {
 
 // An encrypted batch is a batch of format v2 with a valid CRC, the codec 7, and a trailer after its records.  So
-// indexes, recovery, truncation and retention need no key.  Format: docs/internals/formats/encrypted-segment.md.
+// indexes, recovery, truncation and retention need no key.  Format: storage/encryption/encrypted-segment.md.
 
 using WrappedKey = std::array<std::byte, 40>;  // A data key, wrapped by a tenant's key (RFC 3394).
 

@@ -84,7 +84,7 @@ TEST(EncryptionMetadata, IsRefusedAfterAnyFlippedBit) {
   }
 }
 
-// These bytes were made from docs/internals/formats/encrypted-segment.md with Python's `cryptography`, not by this
+// These bytes were made from storage/encryption/encrypted-segment.md with Python's `cryptography`, not by this
 // code.
 TEST(LogCipher, FollowsTheDocumentedFormat) {
   EXPECT_EQ(cipher_of().metadata().format(),

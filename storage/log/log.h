@@ -26,7 +26,7 @@
 namespace muir::storage {
 
 // One replica of one partition: its batches in segments, their indexes, leader epochs and idempotent producers, as
-// files that Apache Kafka reads and writes too (docs/internals/formats/log-directory.md).  This class opens and closes
+// files that Apache Kafka reads and writes too (storage/log/log-directory.md).  This class opens and closes
 // the log and reports its offsets.  Its parts do the other work; they live as long as the log.
 //
 // Owner: one shard.  It is opened (and recovered) off it, on a pool thread, then handed over.  Every call that changes

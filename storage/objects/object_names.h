@@ -12,7 +12,7 @@ inline constexpr std::string_view kLogObjectSuffix = ".log";
 inline constexpr std::string_view kIndexesObjectSuffix = ".indexes";
 inline constexpr std::string_view kManifestObjectSuffix = ".rsm-manifest";
 
-// The fields of RemoteSegment::custom_metadata.  Format: docs/internals/formats/remote-segment.md.
+// The fields of RemoteSegment::custom_metadata.  Format: storage/objects/remote-segment.md.
 struct CustomMetadata {
   std::optional<std::int64_t> stored_bytes;
   std::optional<std::string> prefix;

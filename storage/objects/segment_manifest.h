@@ -51,7 +51,7 @@ struct WrappedChunkKey {
   bool operator==(const WrappedChunkKey&) const = default;
 };
 
-// The `.rsm-manifest` object.  Format: docs/internals/formats/remote-segment.md.
+// The `.rsm-manifest` object.  Format: storage/objects/remote-segment.md.
 struct SegmentManifest {
   static constexpr std::size_t kBytesMax = 16 << 20;
 

@@ -69,7 +69,7 @@ struct SegmentEndState {
   std::string leader_epochs;
 };
 
-// Writes and reads segments as objects.  Format: docs/internals/formats/remote-segment.md.
+// Writes and reads segments as objects.  Format: storage/objects/remote-segment.md.
 // Any thread but a shard may call it.  Each call blocks.  The memory of caches and of returned records is bounded.
 class SegmentStore {
  public:

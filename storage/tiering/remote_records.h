@@ -10,7 +10,7 @@ namespace muir::storage {
 
 inline constexpr std::string_view kRemoteLogMetadataTopic = "__remote_log_metadata";
 
-// A record of __remote_log_metadata.  Format: docs/internals/formats/remote-log-metadata.md.
+// A record of __remote_log_metadata.  Format: storage/tiering/remote-log-metadata.md.
 // In the state copy_started it adds a segment.  Otherwise it is an update, which has only the id, the broker, the time
 // of the event, the custom metadata and the state.
 struct RemoteRecord {

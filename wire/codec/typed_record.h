@@ -10,7 +10,7 @@
 #include "wire/codec/writer.h"
 
 // How messages lie in the records of Kafka's own topics: a few bytes that say what they are, then the body.
-// docs/internals/formats/typed-records.md.
+// wire/codec/typed-records.md.
 namespace muir::wire {
 
 // The head of a metadata record, in __cluster_metadata and in its snapshots (KIP-631).

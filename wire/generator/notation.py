@@ -1,4 +1,4 @@
-"""Reads the schema notation (docs/internals/formats/schema-notation.md) into Message, Struct and Field."""
+"""Reads the schema notation (wire/schema/schema-notation.md) into Message, Struct and Field."""
 
 import dataclasses
 import re

@@ -12,7 +12,7 @@
 
 namespace muir::wire {
 
-// Format: docs/internals/formats/record-batch.md.
+// Format: wire/record/record-batch.md.
 inline constexpr std::size_t kLogOverhead = 12;       // Offset and length: what precedes every format's batch_length.
 inline constexpr std::size_t kBatchMagicAt = 16;      // Offset, length, leader epoch (or v0/v1 CRC); then the magic.
 inline constexpr std::size_t kBatchFrameBytes = 17;   // Up to and including the magic: what every format shares.

@@ -36,7 +36,7 @@ TEST(LegacyRecordReader, ReadsAMessageThatIsARecord) {
   EXPECT_EQ(read(make_old(1, {7, "k", std::nullopt, 99})).value(), (std::vector<Seen>{{7, 99, "k", std::nullopt}}));
 }
 
-// docs/internals/formats/old-messages.md
+// wire/record/old-messages.md
 TEST(LegacyBatchView, AcceptsTheExamplesOfTheFormatPage) {
   EXPECT_EQ(LegacyBatchView::parse(make_old(0, {7, "k", "v", 0}))->crc(), 0x1fecd70au);
   EXPECT_EQ(LegacyBatchView::parse(make_old(1, {7, "k", "v", 1'700'000'000'000}))->crc(), 0x39268c33u);

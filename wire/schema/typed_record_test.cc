@@ -9,7 +9,7 @@
 namespace muir::wire {
 namespace {
 
-// The worked example of docs/internals/formats/typed-records.md.
+// The worked example of wire/codec/typed-records.md.
 TEST(TypedRecord, OfTheMetadataLogHasThreeVarintsBeforeItsBody) {
   const FeatureLevelRecord record{.name = "kraft", .feature_level = 1};
   Writer writer;

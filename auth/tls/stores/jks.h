@@ -4,7 +4,7 @@
 
 namespace muir::auth {
 
-// Java's own formats of key and trust stores, which OpenSSL does not read (docs/internals/formats/jks.md).
+// Java's own formats of key and trust stores, which OpenSSL does not read (auth/tls/stores/jks.md).
 inline constexpr std::uint32_t kJksMagic = 0xFEEDFEED;
 inline constexpr std::uint32_t kJceksMagic = 0xCECECECE;
 

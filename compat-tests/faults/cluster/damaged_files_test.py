@@ -68,7 +68,7 @@ PARTITION_CASES = {f"{pattern.strip('*.-')}{place}-{damage}": (pattern, place, d
 
 METADATA = "__cluster_metadata-0"
 CHECKPOINTS = [f"{name}-offset-checkpoint" for name in ("recovery-point", "replication", "log-start", "cleaner")]
-# A node may refuse to start without these: docs/internals/formats/log-directory.md.
+# A node may refuse to start without these: storage/log/log-directory.md.
 ESSENTIAL_FILES = ["bootstrap.checkpoint", "meta.properties",
                    *(f"{METADATA}/{name}" for name in ("*.log", "*.checkpoint", "quorum-state", "partition.metadata"))]
 DIRECTORY_FILES = [*CHECKPOINTS, ".kafka_cleanshutdown", *ESSENTIAL_FILES, *(

@@ -2,7 +2,7 @@
 
 #include "server/broker/tenants/tenant_table.h"
 
-// The usage that another cluster has counted (docs/internals/formats/usage-topic.md).  Times are milliseconds since
+// The usage that another cluster has counted (server/broker/tenants/usage-topic.md).  Times are milliseconds since
 // 1970.
 namespace muir::server {
 

@@ -69,7 +69,7 @@ TEST_P(TenantDeletion, WaitsForTheFilesOfEveryRegisteredBroker) {
   EXPECT_FALSE(is_waiting());
 }
 
-// Brokers of different releases compare the mark: docs/internals/formats/tenants-topic.md.
+// Brokers of different releases compare the mark: server/broker/tenants/tenants-topic.md.
 TEST_P(TenantDeletion, UsesTheDocumentedMark) {
   EXPECT_EQ(sweep_mark(MetadataImage()), 2);
   EXPECT_EQ(sweep_mark(cluster), 3);

@@ -9,7 +9,7 @@
 #include "wire/base/bytes.h"
 #include "wire/base/result.h"
 
-// The records of the topic __muir_tenants.  Format: docs/internals/formats/tenants-topic.md.
+// The records of the topic __muir_tenants.  Format: server/broker/tenants/tenants-topic.md.
 namespace muir::server {
 
 class ScramImage;

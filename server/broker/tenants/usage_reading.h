@@ -8,7 +8,7 @@
 
 #include "server/broker/tenants/tenant_records.h"
 
-// The records of the topic __muir_usage.  Format: docs/internals/formats/usage-topic.md.  Times are milliseconds since
+// The records of the topic __muir_usage.  Format: server/broker/tenants/usage-topic.md.  Times are milliseconds since
 // 1970.
 namespace muir::server {
 

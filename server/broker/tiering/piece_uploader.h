@@ -9,7 +9,7 @@
 namespace muir::server {
 
 // Uploads the logs that this broker leads, that a restore returns, and that cannot be tiered: compacted topics, schemas
-// and usage (docs/internals/formats/cluster-objects.md).  Owner: the StateUploader, on the first shard.
+// and usage (server/metadata/tiering/cluster-objects.md).  Owner: the StateUploader, on the first shard.
 class PieceUploader {
  public:
   static constexpr std::string_view kSubject = "compacted topics";  // Failures are reported under this name.

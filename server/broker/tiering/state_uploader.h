@@ -8,7 +8,7 @@
 
 namespace muir::server {
 
-// Uploads what a restore needs beside the segments (docs/internals/formats/cluster-objects.md).  Each broker uploads
+// Uploads what a restore needs beside the segments (server/metadata/tiering/cluster-objects.md).  Each broker uploads
 // the ends of its logs and the offsets of its groups.  The leader of the first partition of __remote_log_metadata
 // uploads topics, settings, ACLs, users and tenants.  Owner: the Tiering, on the first shard.
 class StateUploader {

@@ -15,7 +15,7 @@ namespace muir::server {
 namespace {
 
 constexpr std::int32_t kTimeoutMs = 30'000;
-// Positions within a batch; see docs/internals/formats/record-batch.md.
+// Positions within a batch; see wire/record/record-batch.md.
 constexpr std::size_t kCrcAt = 17;
 constexpr std::size_t kAttributesAt = 21;
 constexpr std::size_t kBaseTimestampAt = 27;

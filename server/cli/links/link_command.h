@@ -6,7 +6,7 @@ namespace muir::server {
 
 class Verbs;
 
-// `muir link`: docs/features/links.md.
+// `muir link`: docs/start/move-by-link.md.
 void add_link_command(Verbs& verbs, const Command& program);
 
 }  // namespace muir::server

@@ -9,7 +9,7 @@
 
 namespace muir::server {
 
-// The state that the brokers of one cluster have uploaded (docs/internals/formats/cluster-objects.md).
+// The state that the brokers of one cluster have uploaded (server/metadata/tiering/cluster-objects.md).
 struct ClusterBackup {
   static constexpr std::int32_t kPartitionsMax = 100'000;
   static constexpr std::int32_t kEpochMax = INT32_MAX / 2;

@@ -5,7 +5,7 @@
 
 namespace muir::server {
 
-// Adds `muir tiered check` and `muir tiered restore`: docs/operate/tiered-recovery.md.
+// Adds `muir tiered check` and `muir tiered restore`: docs/operate/backup.md.
 void add_tiered_command(Verbs& verbs, const Command& program);
 
 }  // namespace muir::server

@@ -11,7 +11,7 @@
 #include "server/coordinator/machine/effects.h"
 #include "wire/base/result.h"
 
-// The records of consumer groups in __consumer_offsets (docs/internals/formats/consumer-offsets.md).
+// The records of consumer groups in __consumer_offsets (server/coordinator/consumer-offsets.md).
 namespace muir::server::consumer {
 
 enum class RecordType : std::int16_t {

@@ -16,7 +16,7 @@
 
 namespace muir::server {
 
-// The records of __consumer_offsets that the classic protocol writes (docs/internals/formats/consumer-offsets.md).  A
+// The records of __consumer_offsets that the classic protocol writes (server/coordinator/consumer-offsets.md).  A
 // key consists of its int16 type and its fields, and a value of its int16 version and its fields.  A null value is a
 // tombstone.
 

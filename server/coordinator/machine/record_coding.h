@@ -9,7 +9,7 @@
 #include "wire/codec/errc.h"
 #include "wire/codec/typed_record.h"
 
-// Reads and writes the keys and values of coordinator records: docs/internals/formats/typed-records.md.
+// Reads and writes the keys and values of coordinator records: wire/codec/typed-records.md.
 namespace muir::server {
 
 template <wire::Message Message>

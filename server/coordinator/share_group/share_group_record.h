@@ -9,7 +9,7 @@
 #include "server/coordinator/share_group/share_group.h"
 #include "wire/base/result.h"
 
-// The records of share groups in __consumer_offsets: docs/internals/formats/share-group-state.md.
+// The records of share groups in __consumer_offsets: server/coordinator/share-group-state.md.
 namespace muir::server {
 
 enum class ShareRecordType : std::int16_t {

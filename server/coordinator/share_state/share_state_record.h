@@ -7,7 +7,7 @@
 #include "server/coordinator/share_state/share_state.h"
 #include "wire/base/result.h"
 
-// The records of __share_group_state: docs/internals/formats/share-group-state.md.
+// The records of __share_group_state: server/coordinator/share-group-state.md.
 namespace muir::server {
 
 // The value of a ShareSnapshot or a ShareUpdate.  An update has neither a state epoch nor timestamps.

@@ -8,7 +8,7 @@
 #include "server/coordinator/machine/state_machine.h"
 #include "server/coordinator/streams_group/group.h"
 
-// The records of streams groups in __consumer_offsets: docs/internals/formats/consumer-offsets.md.
+// The records of streams groups in __consumer_offsets: server/coordinator/consumer-offsets.md.
 namespace muir::server::streams {
 
 bool is_streams_record(std::int16_t type);

@@ -7,7 +7,7 @@
 #include "server/coordinator/transaction/transaction_metadata.h"
 #include "wire/base/result.h"
 
-// The records of __transaction_state: docs/internals/formats/transaction-state.md.
+// The records of __transaction_state: server/coordinator/transaction/transaction-state.md.
 namespace muir::server {
 
 struct TransactionRecord {

@@ -14,7 +14,7 @@
 #include "wire/schema/incremental_alter_configs_response.h"
 
 // Tools, proxies and brokers talk about links by IncrementalAlterConfigs 1, with a resource type that Kafka does not
-// have.  A tagged field carries JSON (docs/internals/formats/private-calls.md).
+// have.  A tagged field carries JSON (server/metadata/calls/private-calls.md).
 namespace muir::server {
 
 inline constexpr std::int8_t kLinkResourceType = 76;

@@ -8,7 +8,7 @@
 
 namespace muir::server {
 
-// A call that Muir carries in one of Kafka's requests about settings (docs/internals/formats/private-calls.md).
+// A call that Muir carries in one of Kafka's requests about settings (server/metadata/calls/private-calls.md).
 struct PrivateCall {
   enum class Carrier : std::uint8_t { describe_broker, describe_topic, alter_tenant, alter_link };
   // Selects the function that serves the call.

@@ -10,7 +10,7 @@
 
 namespace muir::server {
 
-// The calls about deletions have the form of those about links (docs/internals/formats/private-calls.md).
+// The calls about deletions have the form of those about links (server/metadata/calls/private-calls.md).
 inline constexpr std::string_view kDeletionChangeVerb = "undo.change", kKeptLogsVerb = "undo.survey";
 inline constexpr std::string_view kKeptJoinVerb = "undo.join", kKeptReadVerb = "undo.read";
 inline constexpr std::int16_t kLinksLevelOfUndo = 2;  // Nodes with this level of muir.links serve them.

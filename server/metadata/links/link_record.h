@@ -14,7 +14,7 @@
 #include "server/metadata/state/link_resources.h"
 #include "wire/base/uuid.h"
 
-// Links as the metadata of their destination has them (docs/internals/formats/links.md).
+// Links as the metadata of their destination has them (server/broker/links/formats.md).
 namespace muir::server {
 
 struct MetadataChanges;

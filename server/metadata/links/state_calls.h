@@ -5,7 +5,7 @@
 #include "server/metadata/calls/link_json.h"
 #include "server/metadata/state/state_catalog.h"
 
-// The calls by which a cluster describes Muir's own kinds of state (docs/internals/formats/private-calls.md).
+// The calls by which a cluster describes Muir's own kinds of state (server/metadata/calls/private-calls.md).
 namespace muir::server {
 
 inline constexpr std::string_view kStateVerb = "state", kLossesVerb = "losses";

@@ -4,7 +4,7 @@
 
 #include "server/metadata/image/config_resource.h"
 
-// The names that links reserve (docs/internals/formats/links.md).
+// The names that links reserve (server/broker/links/formats.md).
 namespace muir::server {
 
 // Brokers and controllers add this feature to their registration.  It is never finalized.

@@ -7,7 +7,7 @@
 #include "server/metadata/tiering/state_entries.h"
 #include "wire/base/ids.h"
 
-// The copies of logs that cannot be tiered (docs/internals/formats/cluster-objects.md).
+// The copies of logs that cannot be tiered (server/metadata/tiering/cluster-objects.md).
 namespace muir::server {
 
 // One object, with the batches from `begin` up to `end` as they are stored.

@@ -11,7 +11,7 @@
 namespace muir::server {
 
 // The content of an object or file with state of tiered storage.  Keys may repeat, and unknown ones are ignored.
-// Format: docs/internals/formats/cluster-objects.md.
+// Format: server/metadata/tiering/cluster-objects.md.
 struct StateEntries : std::vector<std::pair<std::string, std::string>> {
   static constexpr std::size_t kBytesMax = 1 << 30;
 

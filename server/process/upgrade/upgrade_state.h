@@ -8,7 +8,7 @@
 
 namespace muir::server {
 
-// What a broker passes to the program that replaces it (docs/internals/formats/upgrade-state.md).
+// What a broker passes to the program that replaces it (server/process/upgrade/upgrade-state.md).
 struct UpgradeState {
   // The version that this program writes and reads.  A later program must still read it.
   static constexpr std::int32_t kVersion = 1;

@@ -8,7 +8,7 @@
 // Decides what a proxy does with a tenant of its file, by the recorded owner of its name (ADR 139).  Pure.
 namespace muir::server {
 
-// One record of the topic muir.proxy.tenants.topic: docs/internals/formats/tenants-topic.md.
+// One record of the topic muir.proxy.tenants.topic: server/broker/tenants/tenants-topic.md.
 struct NameOwner {
   enum class State : std::uint8_t {
     active,

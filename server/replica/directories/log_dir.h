@@ -23,7 +23,7 @@ struct DirCheckpoints {
 };
 
 // One of log.dirs: its lock, its checkpoints, and the marker of a clean stop.  Formats:
-// docs/internals/formats/log-directory.md. What does not return a Task blocks: on a thread that may, with a disk that
+// storage/log/log-directory.md. What does not return a Task blocks: on a thread that may, with a disk that
 // answers inline.
 class LogDir {
  public:

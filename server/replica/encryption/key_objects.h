@@ -16,7 +16,7 @@ struct KeyBucket {
 };
 
 // The objects with the wrapped keys of one tenant.  They never change, so brokers can add keys at the same time.
-// Format: docs/internals/formats/encrypted-segment.md.  All calls but keys() block.
+// Format: storage/encryption/encrypted-segment.md.  All calls but keys() block.
 // Owner: one thread at a time.
 class KeyObjects {
  public:

@@ -11,7 +11,7 @@
 namespace muir::server {
 
 // One key of a tenant, wrapped by a later key or by the transit engine.  It is no secret.
-// Format: docs/internals/formats/encrypted-segment.md.
+// Format: storage/encryption/encrypted-segment.md.
 struct WrappedTenantKey {
   static constexpr std::string_view kByTransit = "transit";
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <memory>
 
-// The memory that a broker holds for a tenant: docs/features/tenant-state.md.
+// The memory that a broker holds for a tenant: docs/features/tenant-limits.md.
 namespace muir::server {
 
 class Tenant;

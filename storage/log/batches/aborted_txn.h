@@ -9,7 +9,7 @@
 namespace muir::storage {
 
 // A transaction that was aborted, as one partition's transaction index keeps it: what a read_committed consumer must
-// leave out.  Format: docs/internals/formats/transaction-index.md.
+// leave out.  Format: storage/log/segment/transaction-index.md.
 struct AbortedTxn {
   static constexpr std::size_t kBytes = 34;  // int16 version, then four int64.
   static constexpr std::int16_t kVersion = 0;

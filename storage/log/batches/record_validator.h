@@ -52,7 +52,7 @@ using Validation = BasicResult<ValidatedBatch, RecordRejection>;
 
 // Decides whether the records of a producer, or of a coordinator of this broker, may be appended by a leader, and makes
 // of them the bytes to append.  The checks and their order are those of Kafka; what was tried on it is in
-// docs/internals/formats/record-batch.md.  Pure but for its buffers, which it reuses: without compression nothing is
+// wire/record/record-batch.md.  Pure but for its buffers, which it reuses: without compression nothing is
 // allocated. Owner: one shard, or one worker of the pool.
 class RecordValidator {
  public:

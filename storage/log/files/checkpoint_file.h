@@ -14,7 +14,7 @@ namespace muir::storage {
 inline constexpr std::uint64_t kCheckpointBytesMax = 256 << 20;  // A million partitions with the longest names.
 
 // Kafka's text checkpoints: the version, the number of entries, one entry a line.  Format:
-// docs/internals/formats/log-directory.md. The entries' lines; none for an empty file.  Fails with malformed_file,
+// storage/log/log-directory.md. The entries' lines; none for an empty file.  Fails with malformed_file,
 // unsupported_file_version.
 Result<std::vector<std::string_view>> parse_checkpoint(std::string_view text);
 

@@ -13,7 +13,7 @@ namespace muir::storage {
 inline constexpr std::string_view kCleanShutdownFile = ".kafka_cleanshutdown";
 
 // The broker epoch in a clean shutdown file; nothing when it cannot be understood, as in those of Kafka before 3.7,
-// which were empty.  Format: docs/internals/formats/log-directory.md.
+// which were empty.  Format: storage/log/log-directory.md.
 std::optional<std::int64_t> parse_clean_shutdown(std::string_view text);
 std::string format_clean_shutdown(std::int64_t broker_epoch);
 

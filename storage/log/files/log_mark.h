@@ -18,7 +18,7 @@ inline constexpr Offset kSkipsAnywhere{std::numeric_limits<std::int64_t>::max()}
 // What a replica knows about its own log, and could not tell from the batches.  It is stored in the name of an empty
 // file that ends in ".deleted".  Apache Kafka and earlier releases remove such files when they open a log, so a mark
 // also proves that no other broker has changed the log.  Without a mark nothing is known, which is always safe.
-// Format: docs/internals/formats/log-directory.md.
+// Format: storage/log/log-directory.md.
 // Owner: the LogState.  A caller that changes it has the turn of `changes`.
 class LogMark {
  public:

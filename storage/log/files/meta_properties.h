@@ -14,7 +14,7 @@ namespace muir::storage {
 inline constexpr std::string_view kMetaPropertiesFile = "meta.properties";
 
 // Whose log directory this is: written by `format`, checked at every start.  Format:
-// docs/internals/formats/log-directory.md.
+// storage/log/log-directory.md.
 struct MetaProperties {
   std::string cluster_id;
   NodeId node_id = kNoNode;

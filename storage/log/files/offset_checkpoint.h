@@ -26,7 +26,7 @@ struct PartitionName {
 
 using OffsetCheckpoint = std::map<PartitionName, Offset>;
 
-// Format: docs/internals/formats/log-directory.md.  Fails with malformed_file, unsupported_file_version.
+// Format: storage/log/log-directory.md.  Fails with malformed_file, unsupported_file_version.
 Result<OffsetCheckpoint> parse_offset_checkpoint(std::string_view text);
 std::string format_offset_checkpoint(const OffsetCheckpoint& checkpoint);
 // The parts of that text: the first two lines for `count` entries, and the line of one entry.

@@ -11,7 +11,7 @@ namespace muir::storage {
 
 inline constexpr std::string_view kPartitionMetadataFile = "partition.metadata";
 
-// The topic id in a partition's directory.  Format: docs/internals/formats/log-directory.md.
+// The topic id in a partition's directory.  Format: storage/log/log-directory.md.
 // Fails with malformed_file, unsupported_file_version.
 Result<Uuid> parse_partition_metadata(std::string_view text);
 std::string format_partition_metadata(const Uuid& topic_id);

@@ -12,7 +12,7 @@
 
 namespace muir::storage {
 
-// The content of a producer snapshot.  Format: docs/internals/formats/producer-snapshot.md.
+// The content of a producer snapshot.  Format: storage/log/producers/producer-snapshot.md.
 OwnedBytes encode_producer_snapshot(const ProducerState& state);
 
 // Fails with corrupt_snapshot.

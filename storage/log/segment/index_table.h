@@ -13,7 +13,7 @@ namespace muir::storage {
 
 // A file of fixed-size entries that only grows at its end: what .index and .timeindex have in common.  Of a segment
 // that is written to, the newest entries are in memory and reach the file with write_out().  All other entries are read
-// from the file, so they cost no memory.  Format: docs/internals/formats/segment.md.
+// from the file, so they cost no memory.  Format: storage/log/segment/segment.md.
 //
 // Entry: kBytes, is_unused(bytes), decode(bytes, base_offset), encode(bytes, base_offset).
 template <class Entry>

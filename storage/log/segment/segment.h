@@ -24,7 +24,7 @@ class LogCipher;
 Task<Result<void>> copy_bytes(FilePtr from, std::uint32_t begin, std::uint32_t end, FilePtr to);
 
 // One segment of a partition's log: a file of whole record batches, oldest first, with its indexes.
-// Format: docs/internals/formats/segment.md.
+// Format: storage/log/segment/segment.md.
 // Owner: the Log holding it; used only on that Log's shard.  Only the newest segment of a log, the active one, grows.
 class Segment {
  public:

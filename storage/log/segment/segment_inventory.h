@@ -13,7 +13,7 @@ inline constexpr std::string_view kSegmentInventoryFile = "muir-segments";
 
 // Lists segments with their sizes and the checksums of their transaction indexes.  Without it a missing index looks
 // like a segment without aborted transactions, and a missing segment like a compacted or an uploaded one.  Other
-// brokers do not update it, so the sizes count only beside a LogMark.  Format: docs/internals/formats/log-directory.md.
+// brokers do not update it, so the sizes count only beside a LogMark.  Format: storage/log/log-directory.md.
 // Owner: the LogState.
 class SegmentInventory {
  public:

@@ -11,7 +11,7 @@
 namespace muir::storage {
 
 // The aborted transactions whose markers are in one segment, by the offset of the marker: ".txnindex".  There is no
-// file before the first entry.  Format: docs/internals/formats/transaction-index.md.
+// file before the first entry.  Format: storage/log/segment/transaction-index.md.
 //
 // What is appended waits in memory until write_out(), like the other indexes' entries (ADR 21): after a crash the
 // index of a segment that was not synced is rebuilt from the batches.

@@ -63,7 +63,7 @@ TEST(TransactionIndex, HasNoFileBeforeTheFirstEntry) {
   EXPECT_EQ(bench.disk.content(kPath).size(), 34u);
 }
 
-// The entry that docs/internals/formats/transaction-index.md shows, written by Apache Kafka.
+// The entry that storage/log/segment/transaction-index.md shows, written by Apache Kafka.
 TEST(TransactionIndex, WritesTheBytesOfKafka) {
   std::array<std::byte, AbortedTxn::kBytes> bytes;
   txn(1000, 10, 11, 12).encode(bytes.data());

@@ -14,7 +14,7 @@ struct LogState;
 
 inline constexpr std::string_view kResumePointFile = "muir-resume-point";
 
-// The state of a log after a synced batch within a segment.  Format: docs/internals/formats/log-directory.md.
+// The state of a log after a synced batch within a segment.  Format: storage/log/log-directory.md.
 struct ResumePoint {
   std::int64_t base_offset = 0;  // Of the segment.
   std::int64_t end_offset = 0;   // These five describe the batch.

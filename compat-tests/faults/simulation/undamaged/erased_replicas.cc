@@ -107,7 +107,7 @@ bool ErasedReplicas::may_have_missed_deletions(const TopicPartition& partition, 
   const auto retention = settings.find("delete.retention.ms");
   if (!cluster_.committed.at(partition).was_compacted || retention == settings.end()) return false;
   const Duration period = 1ms * std::stoll(retention->second);
-  // A replica knows only when it has last stored its mark: docs/operate/defences.md.
+  // A replica knows only when it has last stored its mark: docs/operate/damaged-logs.md.
   const Duration mark_age_max =
       period / 16 + 1ms * std::stoll(cluster_.layout.common.at("log.retention.check.interval.ms"));
   return now() - progress.last_complete >= period - mark_age_max;

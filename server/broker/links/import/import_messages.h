@@ -13,7 +13,7 @@
 #include "server/metadata/calls/link_json.h"
 #include "server/metadata/links/link_messages.h"
 
-// The calls of a link's driver to the leaders of partitions (docs/internals/formats/links.md).
+// The calls of a link's driver to the leaders of partitions (server/broker/links/formats.md).
 namespace muir::server {
 
 inline constexpr std::string_view kImportDescribe = "import.describe";  // Returns what an import would conflict with.

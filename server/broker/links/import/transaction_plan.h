@@ -41,7 +41,7 @@ struct PlannedTransaction {
 
 enum class TransactionFate : std::uint8_t { open, committed, aborted };
 
-// Decides what becomes of the source's transactions (docs/internals/formats/links.md).  Pure.
+// Decides what becomes of the source's transactions (server/broker/links/formats.md).  Pure.
 class TransactionPlan {
  public:
   // `copies` outlives this object.

@@ -9,7 +9,7 @@
 
 #include "wire/base/bytes.h"
 
-// The entries of the table of a link's groups and transactions: docs/internals/formats/links.md.
+// The entries of the table of a link's groups and transactions: server/broker/links/formats.md.
 namespace muir::server {
 
 enum class FollowedTopic : std::uint8_t { groups, shares, transactions };

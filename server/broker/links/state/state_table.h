@@ -24,7 +24,7 @@ struct StatePosition {
   bool operator==(const StatePosition&) const = default;
 };
 
-// The groups and transactions of a link, and their records in its topic (docs/internals/formats/links.md).  Pure.
+// The groups and transactions of a link, and their records in its topic (server/broker/links/formats.md).  Pure.
 class StateTable {
  public:
   static constexpr std::int32_t kDescribed = -1;  // The partition of descriptions.  They hide all other sections.

@@ -19,7 +19,8 @@ struct LogInspection {
 };
 
 // Checks every batch in `directory`, and changes nothing.  A crash tears only what was not synced, and how far the log
-// was synced is known from the SyncedEndFile or from the files of a clean stop: docs/internals/formats/metadata-log.md.
+// was synced is known from the SyncedEndFile or from the files of a clean stop:
+// server/kraft/quorum/log/metadata-log.md.
 Task<Result<LogInspection>> inspect_metadata_log(storage::Disk& disk, std::string directory);
 
 // Returns the message for an error of MetadataLog::open().  For damaged_log it says where the damage is, and what to

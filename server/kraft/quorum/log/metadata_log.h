@@ -26,7 +26,7 @@ struct LogRecovery;
 namespace muir::server {
 
 // The files of the metadata log: `__cluster_metadata-0` with its segments, snapshots and quorum-state, as Apache Kafka
-// reads and writes them (docs/internals/formats/metadata-log.md).  It decides nothing; MetadataQuorum does.
+// reads and writes them (server/kraft/quorum/log/metadata-log.md).  It decides nothing; MetadataQuorum does.
 // Owner: the MetadataQuorum, on the controller's thread.
 class MetadataLog {
  public:

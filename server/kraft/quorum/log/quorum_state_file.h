@@ -13,7 +13,7 @@
 
 namespace muir::server {
 
-// `__cluster_metadata-0/quorum-state`: one line of JSON.  Format: docs/internals/formats/metadata-log.md.
+// `__cluster_metadata-0/quorum-state`: one line of JSON.  Format: server/kraft/quorum/log/metadata-log.md.
 inline constexpr std::uint64_t kQuorumStateBytesMax = 1 << 20;
 
 // Either version.  Fails with malformed_quorum_state or unsupported_quorum_state.

@@ -17,7 +17,7 @@ namespace muir::server {
 
 // Snapshots of the metadata log (KIP-630): `<20 digits end offset>-<10 digits epoch>.checkpoint`, batches that count
 // from offset 0.  The first is a control batch that begins with a header, the last one that ends with a footer.
-// `bootstrap.checkpoint` has the same format.  docs/internals/formats/metadata-log.md.
+// `bootstrap.checkpoint` has the same format.  server/kraft/quorum/log/metadata-log.md.
 
 inline constexpr std::uint64_t kSnapshotBytesMax = std::uint64_t{4} << 30;
 

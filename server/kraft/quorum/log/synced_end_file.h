@@ -16,7 +16,7 @@ inline constexpr std::string_view kSyncedEndFile = "muir-synced-end";
 // Records how far the metadata log is on the disk, so that the next start can tell damage from a torn write.  The file
 // exists from the first sync until a clean stop.  It is overwritten after each sync of the log and is not synced
 // itself: after a power cut it may say less than is true, but never more.  Format:
-// docs/internals/formats/metadata-log.md. Owner: the MetadataLog.
+// server/kraft/quorum/log/metadata-log.md. Owner: the MetadataLog.
 class SyncedEndFile {
  public:
   // `disk` outlives this object.
