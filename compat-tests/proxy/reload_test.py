@@ -10,6 +10,7 @@ from harness.broker_process import Broker
 from harness.commands import must_muir
 from harness.exposition import get, scrape
 from harness.free_ports import free_ports
+from harness.kafka_messages import create_topic
 from harness.polling import SECONDS_MAX, eventually
 from harness.proxy_process import RELOADED, Proxy, ProxyRefusal, Settings
 from harness.raw_connection import RawConnection
@@ -22,6 +23,7 @@ SCRAM = "SCRAM-SHA-256"
 PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule required"
 PLAIN_USERS = "listener.name.login.plain.sasl.jaas.config"
 OPEN_BY_DEFAULT = "allow.everyone.if.no.acl.found"
+FILE_PROVIDER = "org.apache.kafka.common.config.provider.FileConfigProvider"
 BROKEN: Settings = {"muir.proxy.routing": "dns"}
 Changes = dict[str, str | int | None]
 
@@ -157,10 +159,63 @@ class Removals(ReloadCase):
         self.assertEqual([self.logs_in("eve", "A"), self.logs_in("eve", "B"), self.logs_in("bob")], [False, False, True])
         self.assertNotIn("Cannot delete the data", self.proxy.log.read_text())
 
+    def test_the_same_value_elsewhere_does_not_keep_access(self) -> None:
+        self.reload({OPEN_BY_DEFAULT: "true", "super.users": "User:ada", "muir.tenant.b.scram.tom": None})
+        self.reject({OPEN_BY_DEFAULT: None, "muir.connections.close.on.removal": "true",
+                     "super.users": None, "muir.tenant.b.super.users": "User:ada",
+                     "muir.tenant.a.scram.tom": None, **user("tom", "muir.tenant.b.")})
+        self.assertEqual([self.sees(self.client("cat"), "other"), self.sees(self.client("ada")), self.logs_in("tom", "A")],
+                         [False] * 3)
+
+    def test_users_leave_beside_and_by_variables(self) -> None:
+        secrets = pathlib.Path(tempfile.mkdtemp(dir=self.folder)) / "secrets"
+        secrets.write_text("".join(f"{name}={user(name)[f'muir.proxy.scram.{name}']}\n" for name in ("cat", "dan")))
+        self.reload({"config.providers": "file", "config.providers.file.class": FILE_PROVIDER,
+                     **{f"muir.proxy.scram.{name}": f"${{file:{secrets}:{name}}}" for name in ("cat", "dan")}})
+        self.reject({"config.providers": "fil"})
+        text = secrets.read_text()
+        secrets.unlink()
+        self.reject({"config.providers": "file", "muir.proxy.scram.ada": None}, "Could not read")
+        self.assertEqual([self.logs_in(name) for name in ("ada", "cat", "dan")], [False, True, True])
+        secrets.write_text(text.splitlines()[0])
+        self.reject({"muir.proxy.scram.ada": None})
+        self.assertEqual([self.logs_in(name) for name in ("cat", "dan")], [True, False])
+
+    def test_the_last_super_user_of_a_tenant_leaves(self) -> None:
+        self.reload({"muir.tenant.a.super.users": "User:eve"})
+        eve = self.connect("A")
+        self.assertEqual(log_in(eve, SCRAM, "eve", "secret")[0], 0)
+        self.assertTrue(self.sees(eve))
+        self.reject({"muir.tenant.a.super.users": None}, "no longer be enforced")
+        self.assertFalse(self.sees(eve))
+
     def test_a_misspelled_key_and_an_empty_file_remove_nobody(self) -> None:
         self.reject({"muir.proxy.scram.ada": None, **user("ada", "muir.proxy.x")})
         self.reject(dict.fromkeys(self.proxy.settings) | {"listeners": ""})
         self.assertTrue(self.logs_in("ada") and self.logs_in("eve", "A"))
+
+
+class TenantDeletion(ReloadCase):
+    def test_nothing_stays_for_an_undelete_unless_a_topic_is_protected(self) -> None:
+        upstream = self.enterContext(Broker(self.folder / "keeping", "muir", {"muir.undelete.retention.ms": 3_600_000}))
+
+        def topic(*words: str) -> str:
+            return str(must_muir("topic", *words, "-b", upstream.address))
+
+        self.start(upstream.address, {"muir.tenants.listeners": "A", "muir.tenant.a.secret": "a" * 16, "muir.tenant.a.listeners": "A"},
+                   {"A": "PLAINTEXT"})
+        for name in "orders", "guarded":
+            self.assertEqual(create_topic(self.connect("A"), name), 0)
+        topic("create", "other")
+        topic("delete", "other", "--yes")
+        topic("protect", "a__guarded")
+        self.reload({"muir.tenant.a.state": "deleted"})
+        self.proxy.wait_for_line(0, "its topic a__guarded")
+        eventually("the other topic is kept", lambda: "a__orders" in topic("deleted"))
+        topic("unprotect", "a__guarded")
+        self.proxy.wait_for_line(0, "Deleted tenant")
+        self.assertNotIn("a__", topic("deleted"))
+        self.assertIn("other", topic("deleted"))
 
 
 class OwnCredentials(ReloadCase):

@@ -7,6 +7,7 @@
 
 #include "server/config/files/config_text.h"
 #include "server/proxy/access/acl_rule.h"
+#include "wire/base/closest_name.h"
 
 namespace muir::server {
 namespace {
@@ -68,19 +69,38 @@ TextOfKey after_removal(std::string_view name, const TextOfKey& before, const Te
   return before && lists_clients ? after : before;
 }
 
+// Returns the tenant of a key, or an empty text.
+std::string tenant_of_key(const std::string& key) {
+  const auto of_tenant = tenant_keys_in({{key, ""}});
+  return of_tenant.empty() ? "" : of_tenant.begin()->first;
+}
+
+// Returns whether the value of a missing key is still in the file: by a stray backslash in the line before, under a
+// misspelled key, or as a rule with another label.  The same value for another tenant does not count.
+bool has_moved(const std::string& key, const ConfigMap& in_force, const ConfigMap& rejected, const ConfigMap& added) {
+  if (rejected.contains(key)) return false;
+  const std::string& value = in_force.at(key);
+  const std::string_view wanted = key;
+  return std::ranges::any_of(added, [&](const auto& one) {
+    if (one.second != value) return one.second.ends_with(value) && one.second.find(key) != std::string::npos;
+    const std::string tenant = tenant_of_key(one.first);
+    if (tenant != tenant_of_key(key) && rejected.contains("muir.tenant." + tenant + ".secret")) return false;
+    return closest_name(one.first, {&wanted, 1}) ||
+           (!key.ends_with(kOpenByDefaultKey) && !key.ends_with("super.users"));
+  });
+}
+
 }  // namespace
 
 std::vector<KeyChanges> access_removals(const ProxySettings& in_force, const ConfigMap& rejected) {
   // An empty or a foreign file does not say that anybody has to leave.
   if (setting_or(rejected, "listeners").empty()) return {};
-  std::vector<std::pair<std::string, std::string>> added, differing;
-  std::ranges::set_difference(rejected, in_force.file, std::back_inserter(added));
+  ConfigMap added;
+  std::vector<std::pair<std::string, std::string>> differing;
+  std::ranges::set_difference(rejected, in_force.file, std::inserter(added, added.end()));
   std::ranges::set_symmetric_difference(rejected, in_force.file, std::back_inserter(differing));
-  // A misspelled key or a stray backslash moves a value, and does not remove it.
-  const auto has_moved = [&](const std::string& key) {
-    return !rejected.contains(key) &&
-           std::ranges::any_of(added, [&](const auto& one) { return one.second.ends_with(in_force.file.at(key)); });
-  };
+  const bool has_other_providers =
+      std::ranges::any_of(differing, [](const auto& one) { return one.first.starts_with("config.providers"); });
   const auto tenants = tenant_keys_in(rejected);
   std::map<std::string, KeyChanges> by_subject;
   for (const auto& [key, value] : differing) {
@@ -89,15 +109,24 @@ std::vector<KeyChanges> access_removals(const ProxySettings& in_force, const Con
     const std::string beginning = of_tenant.empty() ? "" : "muir.tenant." + tenant + ".";
     if (!of_tenant.empty() && !in_force.tenants.contains(tenant)) continue;
     if (!of_tenant.empty() && !tenants.contains(tenant)) {
-      if (!has_moved(beginning + "secret")) by_subject[beginning][key] = std::nullopt;
+      const std::string& secret = in_force.file.at(beginning + "secret");
+      const auto has_secret = [&secret](const auto& one) { return one.second.ends_with(secret); };
+      if (std::ranges::none_of(added, has_secret)) by_subject[beginning][key] = std::nullopt;
       continue;
     }
     std::string_view name = of_tenant.empty() ? key : of_tenant.begin()->second.begin()->first;
     if (name.starts_with("muir.proxy.")) name.remove_prefix(std::string_view("muir.proxy.").size());
     const bool is_open = to_lower(setting_or(in_force.file, beginning + std::string(kOpenByDefaultKey))) == "true";
-    const TextOfKey before = text_in(in_force.file, key),
-                    next = after_removal(name, before, text_in(rejected, key), is_open);
-    if (next != before && !has_moved(key)) by_subject[key][key] = next;
+    const TextOfKey before = text_in(in_force.file, key);
+    TextOfKey after = text_in(rejected, key);
+    // A variable stays if it has no value, but also if its provider is misspelled.
+    if (after && after->starts_with("${")) after = has_other_providers ? before : std::nullopt;
+    const TextOfKey next = after_removal(name, before, after, is_open);
+    if (next == before || has_moved(key, in_force.file, rejected, added)) continue;
+    by_subject[key][key] = next;
+    // The ACLs of a tenant would end with its last super user.
+    const bool enforces_acls = !tenant.empty() && in_force.tenants.at(tenant).tenant->settings().enforces_acls();
+    if (name == "super.users" && enforces_acls) by_subject[key][beginning + "acls.enable"] = "true";
   }
   std::vector<KeyChanges> removals;
   removals.reserve(by_subject.size());

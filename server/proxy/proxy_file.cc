@@ -40,9 +40,16 @@ bool ProxyFile::read() {
     given_ = read_settings_text(path_, text_, overrides_);
     if (!given_) given_ = invalid_config(fmt::format("{}: {}", path_, given_.error().message));
   } else {
+    text_.clear();
     given_ = invalid_config(text.error().message);
   }
   return has_new_text || !have_same_contents(before, given_);
+}
+
+ConfigMap ProxyFile::keys(const ConfigMap& in_force) const {
+  if (given_ || text_.empty()) return given_ ? given_->keys : ConfigMap();
+  auto partly = read_settings_text(path_, text_, overrides_, &in_force);
+  return partly ? std::move(partly->keys) : ConfigMap();
 }
 
 ConfigResult<> ProxyFile::review(const ProxySettings& settings) const {

@@ -23,8 +23,8 @@ class ProxyFile {
   // would not apply.  `before` are the settings in force, or null.
   ConfigResult<ProxySettings> load(const ProxySettings* before) const;
 
-  // Returns null if the file cannot be read or parsed.
-  const ConfigMap* keys() const { return given_ ? &given_->keys : nullptr; }
+  // Returns no keys if the file cannot be read or parsed.  One with an unreadable variable is as in `in_force`.
+  ConfigMap keys(const ConfigMap& in_force) const;
 
  private:
   bool has_variables() const;

@@ -7,7 +7,9 @@ namespace muir::server::operations {
 
 // Makes one of the calls `deleted`, `undelete`, `purge`, `protected`, `protect` and `unprotect`.  Blocks.
 inline JsonResult ask_about_deletions(ClusterConnection& cluster, std::string_view verb, const DeletionQuery& query) {
-  return LinkClient(cluster, "This needs this release of Muir on all brokers and controllers.")
+  return LinkClient(cluster,
+                    "This needs this release of Muir on all brokers and controllers, and is not available to the "
+                    "tenants of a proxy.")
       .call(deletion_call(verb, query));
 }
 

@@ -163,18 +163,16 @@ class Resolver {
     if (!kubernetes::is_key_pattern(pattern))
       return invalid_config(fmt::format("{}:{} is not a key, or a pattern with *, ? and [...]", path, pattern));
     auto resource = resources_.find({kind, path});
-    if (resource == resources_.end()) {
-      auto data = sources_.resource(kind, path);
-      if (!data) return invalid_config(data.error());
-      resource = resources_.emplace(std::pair(kind, path), std::move(*data)).first;
-    }
-    return std::optional(kubernetes::join_matching(resource->second, pattern, provider.separator));
+    if (resource == resources_.end())
+      resource = resources_.emplace(std::pair(kind, path), sources_.resource(kind, path)).first;
+    if (!resource->second) return invalid_config(resource->second.error());
+    return std::optional(kubernetes::join_matching(*resource->second, pattern, provider.separator));
   }
 
   const Providers& providers_;
   const ConfigSources& sources_;
   std::map<std::string, ConfigMap> files_;
-  std::map<std::pair<kubernetes::ResourceKind, std::string>, kubernetes::ResourceData> resources_;
+  std::map<std::pair<kubernetes::ResourceKind, std::string>, kubernetes::DataResult> resources_;
   bool is_from_kubernetes_ = false;  // Of the value that is being resolved.
 };
 
@@ -189,20 +187,22 @@ ConfigSources process_sources() {
           .resource = kubernetes::read_resource};
 }
 
-ConfigResult<> resolve_variables(ConfigMap& given, const ConfigSources& sources) {
+ConfigResult<> resolve_variables(ConfigMap& given, const ConfigSources& sources, const ConfigMap* fallback) {
   const auto named = given.find(kProviders);
   if (named == given.end()) return {};
   Providers providers;
   for (const std::string& name : split_list(named->second)) {
     auto provider = read_provider(given, name);
-    if (!provider) return provider.error();
-    providers[name] = std::move(*provider);
+    if (!provider && fallback == nullptr) return provider.error();
+    if (provider) providers[name] = std::move(*provider);
   }
   Resolver resolver(providers, sources);
-  for (auto& [key, text] : given) {
-    auto resolved = resolver.resolve(key, text);
-    if (!resolved) return resolved.error();
-    text = std::move(*resolved);
+  for (auto at = given.begin(); at != given.end();) {
+    auto resolved = resolver.resolve(at->first, at->second);
+    if (!resolved && fallback == nullptr) return resolved.error();
+    if (!resolved && fallback->contains(at->first)) resolved = fallback->at(at->first);
+    if (resolved) at->second = std::move(*resolved);
+    at = resolved ? std::next(at) : given.erase(at);
   }
   return {};
 }

@@ -27,6 +27,7 @@ ConfigSources process_sources();
 // allowlist.pattern. A variable of no provider, or without a value, stays as it is, as in Kafka.  The keys of the
 // providers stay, for DescribeConfigs to show them.  Fails on a class that is not built in, and on a file that
 // cannot be read or is not UTF-8. Never used for what a client sets (CVE-2024-31141).
-ConfigResult<> resolve_variables(ConfigMap& given, const ConfigSources& sources);
+// With `fallback` it does not fail: a key with an unreadable variable is as in that map.
+ConfigResult<> resolve_variables(ConfigMap& given, const ConfigSources& sources, const ConfigMap* fallback = nullptr);
 
 }  // namespace muir::server

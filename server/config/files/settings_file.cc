@@ -40,7 +40,7 @@ ConfigResult<> choose_reading(const std::string& source, const ConfigMap& as_utf
 }  // namespace
 
 ConfigResult<GivenSettings> read_settings_text(const std::string& source, const std::string& text,
-                                               const std::vector<std::string>& overrides) {
+                                               const std::vector<std::string>& overrides, const ConfigMap* fallback) {
   auto keys = read_keys(text, TextEncoding::iso_8859_1, overrides);
   if (!keys) return keys.error();
   GivenSettings given{std::move(*keys), {}};
@@ -51,7 +51,7 @@ ConfigResult<GivenSettings> read_settings_text(const std::string& source, const 
     if (!chosen) return chosen.error();
   }
   // Only now: a secret may come from a pipe, which can be read once.
-  const auto resolved = resolve_variables(given.keys, process_sources());
+  const auto resolved = resolve_variables(given.keys, process_sources(), fallback);
   if (!resolved) return resolved.error();
   return given;
 }

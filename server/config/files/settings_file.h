@@ -17,9 +17,10 @@ struct GivenSettings {
 // `overrides` (key=value) put over the file.  Blocking.  Every failure names the file and the cause.
 ConfigResult<GivenSettings> read_settings_file(const std::string& file, const std::vector<std::string>& overrides = {});
 
-// The same for the text of such a file.  Warnings call it `source`.
+// The same for the text of such a file.  Warnings call it `source`.  `fallback` is for resolve_variables().
 ConfigResult<GivenSettings> read_settings_text(const std::string& source, const std::string& text,
-                                               const std::vector<std::string>& overrides = {});
+                                               const std::vector<std::string>& overrides = {},
+                                               const ConfigMap* fallback = nullptr);
 
 ConfigResult<ConfigMap> with_overrides(ConfigMap keys, const std::vector<std::string>& overrides);
 

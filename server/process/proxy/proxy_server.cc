@@ -235,7 +235,9 @@ void ProxyServer::remove_access(std::span<const KeyChanges> removals) {
     settings_ = std::move(*next);
     return log_info("Removed access by a rejected file", field("keys", fmt::format("{}", fmt::join(keys, ","))));
   }
-  if (removals.size() == 1) return;
+  if (removals.size() == 1)
+    return log_warn("Failed to remove access by a rejected file",
+                    field("keys", fmt::format("{}", fmt::join(keys, ","))));
   remove_access(removals.first(removals.size() / 2));
   remove_access(removals.subspan(removals.size() / 2));
 }

@@ -59,7 +59,7 @@ class Reloader {
     auto settings = file_.load(&proxy_.settings());
     const ConfigResult<> applied = settings ? proxy_.reload(*settings) : ConfigResult<>(settings.error());
     if (settings && proxy_.waits_for_upstream()) waiting_ = std::move(*settings);
-    if (!applied && file_.keys() != nullptr) proxy_.remove_access(access_removals(proxy_.settings(), *file_.keys()));
+    if (!applied) proxy_.remove_access(access_removals(proxy_.settings(), file_.keys(proxy_.settings().file)));
     report(applied);
   }
 

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "server/client/connection/cluster_layout.h"
+#include "server/client/links/deletion_client.h"
 #include "server/config/files/config_text.h"
 #include "server/metadata/image/config_resource.h"
 #include "server/proxy/access/retired_transactions.h"
@@ -37,6 +38,17 @@ using wire::ErrorCode;
 // Limits one request, so that it stays below the controller's limit of records.
 constexpr std::size_t kBelongingsAtOnceMax = 1000;
 constexpr auto kGroupResource = static_cast<std::int8_t>(ConfigResourceType::GROUP);
+
+// The part of the response to the call `deleted` that is needed here.
+struct KeptDeletion {
+  std::string name, id;
+};
+BOOST_DESCRIBE_STRUCT(KeptDeletion, (), (name, id))
+
+struct KeptDeletions {
+  std::vector<KeptDeletion> deletions;
+};
+BOOST_DESCRIBE_STRUCT(KeptDeletions, (), (deletions))
 
 // Returns null unless the name is that of one of the tenants.  The tenants of a proxy are not encrypted.
 TenantBelongings* belongings_with(UpstreamInventory& inventory, std::string_view stored) {
@@ -92,6 +104,23 @@ OperationResult<> find_group_settings(ClusterConnection& cluster, UpstreamInvent
   return {};
 }
 
+// Other clusters, and earlier releases of Muir, reject the call.
+OperationResult<> find_kept_deletions(ClusterConnection& cluster, UpstreamInventory& inventory) {
+  const auto listed =
+      operations::LinkClient(cluster).call_for<KeptDeletions>(deletion_call("deleted", DeletionQuery()));
+  if (!listed && listed.error().cause == operations::OperationError::Cause::unreachable) return listed.error();
+  for (const KeptDeletion& kept : listed ? listed->deletions : std::vector<KeptDeletion>())
+    if (auto* const owner = belongings_with(inventory, kept.name)) owner->kept_deletions.push_back(kept.id);
+  return {};
+}
+
+OperationResult<> purge_kept_deletions(ClusterConnection& cluster, const std::vector<std::string>& ids) {
+  for (const std::string& id : ids | std::views::take(kBelongingsAtOnceMax / 5))
+    if (const auto purged = operations::ask_about_deletions(cluster, "purge", {.id = id}); !purged)
+      return purged.error();
+  return {};
+}
+
 // With ids, a late request cannot delete a topic of the next tenant.
 OperationResult<> remove_topics(ClusterConnection& cluster, const std::string& controller,
                                 const TenantBelongings& belongings) {
@@ -114,7 +143,9 @@ OperationResult<> remove_topics(ClusterConnection& cluster, const std::string& c
   for (const auto& result : response->responses) {
     const ErrorCode code = result.error_code;
     if (code != ErrorCode::NONE && code != ErrorCode::UNKNOWN_TOPIC_ID && code != ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)
-      return refused(code, "its topics");
+      return refused(code, "its topics",
+                     fmt::format("Failed to delete its topic {}. {}", result.name.value_or(""),
+                                 result.error_message.value_or("")));
   }
   return {};
 }
@@ -166,9 +197,10 @@ std::string TenantBelongings::summary() const {
     return count;
   };
   std::vector<std::string> parts;
-  for (const auto& [count, what] : {std::pair(topics.size(), "topics"), std::pair(total(groups), "groups"),
-                                    std::pair(group_settings.size(), "settings of groups"),
-                                    std::pair(total(transactional_ids), "transactional ids")}) {
+  for (const auto& [count, what] :
+       {std::pair(topics.size(), "topics"), std::pair(total(groups), "groups"),
+        std::pair(kept_deletions.size(), "kept deletions"), std::pair(group_settings.size(), "settings of groups"),
+        std::pair(total(transactional_ids), "transactional ids")}) {
     if (count > 0) parts.push_back(fmt::format("{} {}", count, what));
   }
   return join(parts, ", ");
@@ -191,6 +223,7 @@ OperationResult<UpstreamInventory> take_inventory(ClusterConnection& cluster, co
     if (!found) inventory.gap = found.error().to_string();
   }
   if (const auto found = find_group_settings(cluster, inventory); !found) inventory.gap = found.error().to_string();
+  if (const auto found = find_kept_deletions(cluster, inventory); !found) inventory.gap = found.error().to_string();
   return inventory;
 }
 
@@ -204,6 +237,8 @@ OperationResult<> remove_belongings(ClusterConnection& cluster, const std::strin
     if (!done && (outcome || done.error().cause == operations::OperationError::Cause::unreachable)) outcome = done;
   };
   run([&] { return remove_topics(cluster, controller, belongings); });
+  // While a protection keeps one of its topics, the others can still be undeleted.
+  if (belongings.topics.empty()) run([&] { return purge_kept_deletions(cluster, belongings.kept_deletions); });
   for (const auto& entry : belongings.transactional_ids)
     run([&] { return retire_transactional_ids(cluster, entry.first, entry.second); });
   for (const auto& entry : belongings.groups) run([&] { return remove_groups(cluster, entry.first, entry.second); });

@@ -18,7 +18,8 @@ struct TenantBelongings {
   // Returns what it has in words, or an empty text.
   std::string summary() const;
 
-  std::map<std::string, Uuid> topics;  // The id is zero before Kafka 2.8.
+  std::map<std::string, Uuid> topics;       // The id is zero before Kafka 2.8.
+  std::vector<std::string> kept_deletions;  // Their ids.  Muir could undelete them for the next owner of the name.
   ByCoordinator groups;
   std::vector<std::string> group_settings;
   ByCoordinator transactional_ids;  // Without the retired ones.
