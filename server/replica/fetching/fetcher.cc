@@ -51,7 +51,9 @@ void take_moved(FetchWatches& watches, FetchContext& context, const FetchAdmissi
       item->is_stale = true;
     }
   }
-  if (!std::ranges::is_sorted(items, {}, turn_of)) std::ranges::sort(items, {}, turn_of);
+  const auto woken = items.begin() + known;
+  std::ranges::sort(woken, items.end(), {}, turn_of);
+  if (!std::ranges::is_sorted(items, {}, turn_of)) std::ranges::inplace_merge(items, woken, {}, turn_of);
 }
 
 // A follower cannot add a partition to a request that waits.  While producers wait for that, its requests wait briefly.
