@@ -11,8 +11,8 @@
 #include "server/config/keys/tiered_retention.h"
 #include "server/config/listener_values.h"
 #include "server/config/listeners/listener_keys.h"
-#include "server/config/listeners/sasl_oauth.h"
 #include "server/config/protection.h"
+#include "server/config/sasl_checks.h"
 #include "wire/base/java_integer.h"
 
 namespace muir::server {

@@ -10,7 +10,7 @@
 #include "server/config/authorizer_config.h"
 #include "server/config/files/config_text.h"
 #include "server/config/keys/key_table.h"
-#include "server/config/listeners/sasl_oauth.h"
+#include "server/config/sasl_checks.h"
 
 namespace muir::server {
 namespace {

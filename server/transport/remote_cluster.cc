@@ -28,7 +28,8 @@ NodeResult<> RemoteCluster::admit(const NodeAddress& address, const wire::Metada
   if (id_.empty() && (brokers_.empty() || has_known_broker)) id_ = given;
   if (!id_.empty() && id_ != given && !(settings_.may_have_other_ids && (is_bootstrap_server || has_known_broker)))
     return node_error(NodeErrc::unreachable,
-                      fmt::format("{} does not belong to the cluster {}", address.to_string(), id_));
+                      fmt::format("{} does not belong to the cluster {}, but has the cluster id {}",
+                                  address.to_string(), id_, given));
   lock.unlock();
   remove_retired_brokers(response);
   for (const auto& broker : response.brokers) learn(NodeId{broker.node_id}, broker.host, broker.port);

@@ -136,7 +136,7 @@ def rebalance_often(cluster: Cluster, prometheus: Prometheus) -> None:
 
 
 def use_failed_broker(cluster: Cluster, prometheus: Prometheus, proxy: Proxy) -> None:
-    """Node 3 is down.  The proxy knows no other one."""
+    """Node 3 is down, and a client of the proxy still uses its address."""
     with contextlib.closing(Client(cluster.node(1).address)) as first:
         coordinator = coordinator_of(first, "stuck", TRANSACTION_KEY)
     with contextlib.closing(coordinator) as client:
@@ -144,9 +144,9 @@ def use_failed_broker(cluster: Cluster, prometheus: Prometheus, proxy: Proxy) ->
         stuck = Objects("stuck", producer_id=granted.producer_id, producer_epoch=granted.producer_epoch)
         client.must("AddPartitionsToTxn", 3, **add_partitions("stuck", stuck, "only-on-3"))
         client.must("EndTxn", 3, transactional_id="stuck", **stuck.producer, committed=True)
-    with contextlib.closing(Client(proxy.address)) as client:
+    with contextlib.closing(Client(proxy.broker_address(3))) as client:
         eventually("the proxy fails",
-                   lambda: not client.call("ApiVersions", 0) and "ProxyUpstreamFailing" in prometheus.firing(), SECONDS_MAX, 0.2)
+                   lambda: not client.call("Metadata", 1, topics=[]) and "ProxyUpstreamFailing" in prometheus.firing(), SECONDS_MAX, 0.2)
     prometheus.expect("TransactionsCannotComplete", "ProxyUpstreamFailing")
 
 

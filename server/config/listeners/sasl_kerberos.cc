@@ -77,15 +77,4 @@ ConfigResult<SaslListenerConfig::Kerberos> read_kerberos(const ListenerKeys& key
                                       std::make_shared<const auth::KerberosShortNamer>(std::move(*names))};
 }
 
-ConfigResult<> check_keytabs(const BrokerConfig& config) {
-  for (const auto& [name, sasl] : config.sasl_of_listener) {
-    if (!sasl->kerberos) continue;
-    const auto had = sasl->kerberos->acceptor->acquire();
-    if (!had)
-      return invalid_config(fmt::format("Listener {} cannot accept Kerberos tickets for {}: {}", name,
-                                        sasl->kerberos->acceptor->principal(), had.error().reason));
-  }
-  return {};
-}
-
 }  // namespace muir::server

@@ -14,7 +14,4 @@ namespace muir::server {
 ConfigResult<SaslListenerConfig::Kerberos> read_kerberos(const ListenerKeys& keys, std::string_view mechanism,
                                                          const std::optional<auth::JaasEntry>& jaas);
 
-// Opens the keytabs of all listeners: clients of one whose keytab is wrong would all be refused.  Blocks; at the start.
-ConfigResult<> check_keytabs(const BrokerConfig& config);
-
 }  // namespace muir::server

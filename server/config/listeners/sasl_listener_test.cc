@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "server/config/listeners/sasl_oauth.h"
+#include "server/config/sasl_checks.h"
 
 namespace muir::server {
 namespace {

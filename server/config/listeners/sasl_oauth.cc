@@ -125,18 +125,14 @@ ConfigResult<std::string> read_issuer_authorities(const ConfigMap& options) {
   return std::move(*trusted);
 }
 
-ConfigResult<> check_token_claims(const BrokerConfig& config) {
-  for (const auto& [listener, sasl] : config.sasl_of_listener) {
-    const ListenerKeys keys(config.given(), listener);
-    if (!sasl->oauth || !names_validator(keys)) continue;
-    auth::JwtRules rules;
-    const auto lacking = read_verified_claims(keys, "OAUTHBEARER", rules);
-    if (!lacking) return lacking.error();
-    if (lacking->empty()) continue;
-    return invalid_config(fmt::format("{}={} needs a rule that says which tokens are for this cluster.{}",
-                                      keys.name(kHandlerKey), kValidator, *lacking));
-  }
-  return {};
+ConfigResult<> check_token_claims(const ListenerKeys& keys) {
+  if (!names_validator(keys)) return {};
+  auth::JwtRules rules;
+  const auto lacking = read_verified_claims(keys, "OAUTHBEARER", rules);
+  if (!lacking) return lacking.error();
+  if (lacking->empty()) return {};
+  return invalid_config(fmt::format("{}={} needs a rule that says which tokens are for this cluster.{}",
+                                    keys.name(kHandlerKey), kValidator, *lacking));
 }
 
 }  // namespace muir::server

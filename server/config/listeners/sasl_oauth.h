@@ -9,8 +9,6 @@
 
 namespace muir::server {
 
-struct BrokerConfig;
-
 // Reads whose tokens a listener with OAUTHBEARER accepts.  `keys` are those of the operator's file: no client names the
 // URL that keys are fetched from (CVE-2025-27817).  Fails without a URL.
 ConfigResult<SaslListenerConfig::OAuth> read_oauth(const ListenerKeys& keys, std::string_view mechanism,
@@ -21,6 +19,6 @@ ConfigResult<std::string> read_issuer_authorities(const ConfigMap& options);
 
 // Rejects, as Kafka 4.4 does, a listener that names OAuthBearerValidatorCallbackHandler and has neither an expected
 // audience and issuer nor the keys that allow any.
-ConfigResult<> check_token_claims(const BrokerConfig& config);
+ConfigResult<> check_token_claims(const ListenerKeys& keys);
 
 }  // namespace muir::server

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/config/listeners/sasl_kerberos.h"
 #include "server/config/reconfiguration.h"
+#include "server/config/sasl_checks.h"
 #include "server/process/node/admission_digest.h"
 #include "server/process/start/start_refusals.h"
 #include "server/request/login/strimzi/strimzi_start.h"

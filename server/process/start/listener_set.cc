@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "server/config/listeners/sasl_kerberos.h"
+#include "server/config/sasl_checks.h"
 #include "server/process/start/authorizer_of.h"
 #include "server/request/current_authorizer.h"
 #include "server/request/login/strimzi/strimzi_start.h"

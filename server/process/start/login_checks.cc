@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "server/config/listeners/sasl_oauth.h"
+#include "server/config/sasl_checks.h"
 #include "server/kraft/quorum/log/stored_metadata.h"
 #include "server/kraft/quorum/metadata_quorum.h"
 #include "server/metadata/image/record_codec.h"

@@ -12,7 +12,7 @@
 #include <sys/wait.h>
 
 #include "server/broker/tenants/tenant_change.h"
-#include "server/config/listeners/sasl_kerberos.h"
+#include "server/config/sasl_checks.h"
 #include "server/config/tiering/tiered_store.h"
 #include "server/kraft/quorum/format/credential_files.h"
 #include "server/metadata/tiering/store_claim.h"
