@@ -141,7 +141,9 @@ TEST(ProxyTenants, CannotShareAListener) {
 
 TEST(ProxyKeys, SomeChangesNeedARestart) {
   EXPECT_EQ(first_change_that_needs_restart({{"muir.tenant.a.state", "active"}}, {{"muir.proxy.node.ids", "1"}}), "");
-  for (const char* key : {"listeners", "super.users", "muir.tenants.listeners", "muir.proxy.protocol.listeners"})
+  EXPECT_EQ(first_change_that_needs_restart({{"super.users", "User:a"}}, {}), "");
+  for (const char* key :
+       {"listeners", "authorizer.class.name", "muir.tenants.listeners", "muir.proxy.protocol.listeners"})
     EXPECT_EQ(first_change_that_needs_restart({{key, "x"}}, {}), key);
 }
 

@@ -56,6 +56,8 @@ TEST(ApiPermissions, TheNamesInTheApisOfTenantsAreTranslated) {
                                 ALTER_USER_SCRAM_CREDENTIALS,
                                 DESCRIBE_CLIENT_QUOTAS,
                                 ALTER_CLIENT_QUOTAS,
+                                DESCRIBE_LOG_DIRS,
+                                ALTER_REPLICA_LOG_DIRS,
                                 GET_TELEMETRY_SUBSCRIPTIONS,
                                 PUSH_TELEMETRY};
   for (const ApiRow& row : kApiRowsByKey)
