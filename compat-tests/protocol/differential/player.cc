@@ -235,6 +235,7 @@ void Player::play_topic(const Step& step) {
 void Player::wait_for_group_coordinator() {
   if (!newest_topic_) return;
   const Step created = *std::exchange(newest_topic_, std::nullopt);
+  peers_["applied"].source = peers_[created.connection].source;
   play_topic({.line = created.line,
               .connection = "applied",
               .argument = json::object(),

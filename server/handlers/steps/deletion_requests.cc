@@ -8,6 +8,7 @@
 #include "server/metadata/links/link_record.h"
 #include "server/metadata/state/protections.h"
 #include "server/metadata/state/system_topics.h"
+#include "server/replica/repair/remains_keeper.h"
 #include "server/request/verdicts.h"
 #include "server/runtime/log.h"
 #include "server/tenancy/tenant/metadata_allowance.h"
@@ -318,6 +319,8 @@ class DeletionRequest {
   std::string warning_;
 };
 
+Task<std::set<Uuid>> prepared_notes(BrokerServices& broker) { co_return broker.replica_manager.remains().prepared(); }
+
 }  // namespace
 
 Task<LinkReply> serve_deletion_call(RequestContext& ctx, LinkCall wanted) {
@@ -331,9 +334,18 @@ Task<LinkReply> serve_deletion_call(RequestContext& ctx, LinkCall wanted) {
 Task<bool> prepare_to_delete_records(RequestContext& ctx, std::set<Uuid> topics) {
   if (ctx.services().config.number("muir.undelete.retention.ms") == 0) co_return true;
   DeletionChange change;
-  for (const Uuid& id : topics)
-    if (needs_note_for_records(ctx.image(), *ctx.image().topics.find(id), ctx.services().clock.wall_ms()))
+  const auto there = [&ctx] { return prepared_notes(ctx.services().get<BrokerServices>()); };
+  const std::set<Uuid> prepared = co_await call(*ctx.services().shards.front(), there);
+  for (const Uuid& id : topics) {
+    const TopicImage* const topic = ctx.image().topics.find(id);
+    if (topic == nullptr) continue;
+    // An undelete returns only what was removed before it prepared the logs.
+    const auto note = prepared.empty() ? std::nullopt : note_for_records(ctx.image(), *topic);
+    const bool is_returning = note && prepared.contains(note->id);
+    if (is_returning) change.returning.push_back(note->id);
+    if (is_returning || needs_note_for_records(ctx.image(), *topic, ctx.services().clock.wall_ms()))
       change.losing_records.push_back(id);
+  }
   if (change.losing_records.empty()) co_return true;
   DeletionRequest request(ctx, DeletionQuery());
   const auto done = co_await request.commit(std::move(change));

@@ -106,6 +106,7 @@ BOOST_DESCRIBE_STRUCT(TopicReturn, (), (id, name, in_sync))
 struct DeletionChange {
   std::string user;
   std::vector<Uuid> losing_records;  // These topics get a note.
+  std::vector<Uuid> returning;       // These notes take no more records, because an undelete has prepared them.
   std::vector<Uuid> purged;
   std::vector<TopicReturn> returns;
   std::int64_t prepared_ms = 0;  // The controller's time before the logs of `returns` were prepared.
@@ -119,8 +120,8 @@ struct DeletionChange {
   std::string removed_prefix;  // That of a deleted tenant: see resources_left_of().
 };
 BOOST_DESCRIBE_STRUCT(DeletionChange, (),
-                      (user, losing_records, purged, returns, prepared_ms, ended, producer_id, is_commit, protections,
-                       is_of_tenant, broker, file_defaults, removed_prefix))
+                      (user, losing_records, returning, purged, returns, prepared_ms, ended, producer_id, is_commit,
+                       protections, is_of_tenant, broker, file_defaults, removed_prefix))
 
 struct DeletionOutcome {
   std::int64_t metadata_end = 0;

@@ -117,6 +117,8 @@ void RemainsKeeper::follow(MetadataImagePtr image, bool has_news) {
 }
 
 Task<bool> RemainsKeeper::hold(Uuid id) {
+  std::erase_if(prepared_, [this](const Uuid& one) { return image_ && !has_deletion(*image_, one); });
+  prepared_.insert(id);
   const auto turn = co_await removals_.turn();
   Hold& held = holds_[id];
   if (!held.is_room_needed) held.until = Shard::current()->clock().now() + std::chrono::minutes{1};

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <set>
 #include <string>
 
 #include "server/config/broker_config.h"
@@ -32,6 +33,8 @@ class RemainsKeeper {
   Task<void> remove_expired();
   // Returns whether the kept logs of this note stay for a minute.  That cannot be prolonged while their room is needed.
   Task<bool> hold(Uuid id);
+  // Returns the notes that were ever held.  Their undelete may be committed at any later time.
+  const std::set<Uuid>& prepared() const { return prepared_; }
 
   // Returns how much may be kept of the tenant with this prefix.  May be empty.
   std::function<std::optional<std::int64_t>(std::string_view prefix)> limit_of_tenant;
@@ -74,6 +77,7 @@ class RemainsKeeper {
   Instant checked_at_;
   Instant::duration check_time_{};
   std::map<Uuid, Hold> holds_;
+  std::set<Uuid> prepared_;
   storage::AppendQueue removals_;
 };
 

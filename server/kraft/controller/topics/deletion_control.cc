@@ -155,7 +155,7 @@ LinkResult<> write_deletion_change(const DecideContext& context, const DeletionC
   const RetentionSettings settings(context);
   for (const Uuid& id : change.losing_records)
     if (const TopicImage* const topic = image.topics.find(id))
-      note_deleted_records(context, *topic, settings.highest(*topic), change.user, records);
+      note_deleted_records(context, *topic, settings.highest(*topic), change.user, records, change.returning);
   if (!change.file_defaults.empty()) write_file_defaults(context, change, records);
   for (const Uuid& id : change.purged)
     if (image.topics.find(id) == nullptr) remove_note(image, id, records);

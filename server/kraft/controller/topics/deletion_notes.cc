@@ -65,10 +65,11 @@ void note_deleted_topic(const DecideContext& context, const TopicImage& topic, R
 
 // The records return with the retention that they had before, and stay on the brokers' disks.
 void note_deleted_records(const DecideContext& context, const TopicImage& topic, Retention former,
-                          const std::string& user, RecordBatch& records) {
+                          const std::string& user, RecordBatch& records, const std::vector<Uuid>& returning) {
   if (context.settings.undelete_retention_ms == 0) return;
-  if (!needs_note_for_records(context.image(), topic, context.request.wall_ms)) {
-    auto last = note_for_records(context.image(), topic);
+  auto last = note_for_records(context.image(), topic);
+  const bool is_returning = last && std::ranges::count(returning, last->id) > 0;
+  if (!is_returning && !needs_note_for_records(context.image(), topic, context.request.wall_ms)) {
     if (!last) return;
     last->set_former_retention(former.at_least(last->former_retention()));
     return write_note(context.image(), *last, records);

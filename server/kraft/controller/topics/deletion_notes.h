@@ -14,8 +14,9 @@ inline constexpr std::size_t kNoteUserBytesMax = 500;
 void write_note(const MetadataImage& image, const DeletionNote& note, RecordBatch& records);
 void note_deleted_topic(const DecideContext& context, const TopicImage& topic, RecordBatch& records);
 // Gives the topic a note that keeps what the retention `former` would keep, or raises the retention of its last one.
+// A last one that is in `returning` is not used.
 void note_deleted_records(const DecideContext& context, const TopicImage& topic, Retention former,
-                          const std::string& user, RecordBatch& records);
+                          const std::string& user, RecordBatch& records, const std::vector<Uuid>& returning = {});
 // Adds a successor for the note of records that return, if their topic still has the lower retention or lacks a
 // replica.
 void continue_note(const DecideContext& context, DeletionNote note, RecordBatch& records);
