@@ -70,7 +70,7 @@ bool sets_own_password_by_token(RequestContext& ctx, const Request& request) {
 // to the controller.  The request contains salted passwords, which are never logged.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
   if (!ctx.may_access_cluster())
-    co_return refuse(ctx, request, ApiError::with_default_message(ErrorCode::CLUSTER_AUTHORIZATION_FAILED));
+    co_return refuse(ctx, request, {ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Request needs ALTER permission."});
   if (sets_own_password_by_token(ctx, request))
     co_return refuse(
         ctx, request,

@@ -47,7 +47,7 @@ constexpr ApiRule kRules[] = {
     {.api = Key::DESCRIBE_CLIENT_QUOTAS, .make_check = describe_rules_check},
     {.api = Key::ALTER_CLIENT_QUOTAS, .wording = kOfError, .make_check = alter_rules_check},
     {.api = Key::DESCRIBE_USER_SCRAM_CREDENTIALS, .make_check = describe_rules_check},
-    {.api = Key::ALTER_USER_SCRAM_CREDENTIALS, .wording = kOfError, .make_check = alter_rules_check},
+    {.api = Key::ALTER_USER_SCRAM_CREDENTIALS, .wording = kPermission, .make_check = alter_rules_check},
     {.api = Key::UPDATE_FEATURES, .wording = kPermission},
     {.api = Key::DESCRIBE_PRODUCERS, .wording = kOfError},
     {.api = Key::UNREGISTER_BROKER, .wording = kPermission},
