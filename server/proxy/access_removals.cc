@@ -105,7 +105,7 @@ std::vector<KeyChanges> access_removals(const ProxySettings& in_force, const Con
   std::map<std::string, KeyChanges> by_subject;
   for (const auto& [key, value] : differing) {
     const auto of_tenant = tenant_keys_in({{key, value}});
-    const std::string tenant = of_tenant.empty() ? "" : of_tenant.begin()->first;
+    const std::string tenant = tenant_of_key(key);
     const std::string beginning = of_tenant.empty() ? "" : "muir.tenant." + tenant + ".";
     if (!of_tenant.empty() && !in_force.tenants.contains(tenant)) continue;
     if (!of_tenant.empty() && !tenants.contains(tenant)) {
@@ -119,7 +119,7 @@ std::vector<KeyChanges> access_removals(const ProxySettings& in_force, const Con
     const bool is_open = to_lower(setting_or(in_force.file, beginning + std::string(kOpenByDefaultKey))) == "true";
     const TextOfKey before = text_in(in_force.file, key);
     TextOfKey after = text_in(rejected, key);
-    // A variable stays if it has no value, but also if its provider is misspelled.
+    // An unresolved variable counts as a removal, unless its provider may be misspelled.
     if (after && after->starts_with("${")) after = has_other_providers ? before : std::nullopt;
     const TextOfKey next = after_removal(name, before, after, is_open);
     if (next == before || has_moved(key, in_force.file, rejected, added)) continue;

@@ -47,7 +47,8 @@ bool ProxyFile::read() {
 }
 
 ConfigMap ProxyFile::keys(const ConfigMap& in_force) const {
-  if (given_ || text_.empty()) return given_ ? given_->keys : ConfigMap();
+  if (given_) return given_->keys;
+  if (text_.empty()) return {};
   auto partly = read_settings_text(path_, text_, overrides_, &in_force);
   return partly ? std::move(partly->keys) : ConfigMap();
 }

@@ -17,7 +17,7 @@ enum class Audience : std::uint8_t {
   everybody,
 };
 
-// What a request can do to a cluster.  A proxy holds requests back by this during the switch of a link.
+// The effect of a request on a cluster.  It decides which requests a proxy holds during the switch of a link.
 enum class RequestEffect : std::uint8_t {
   none,           // It changes nothing that a link copies, and an outdated response does no harm.
   read,           // Its response can move the position of a consumer, or decide about a transaction.

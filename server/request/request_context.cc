@@ -58,7 +58,7 @@ bool is_for_brokers_only(Operation operation, const auth::Resource& resource) {
 bool RequestContext::may(auth::Operation operation, const auth::Resource& resource) const {
   const MetadataImage& image = *services_.metadata.image();
   std::uint64_t version = acls_in(image).version();
-  // What another authorizer has allowed no longer counts.  No version of the ACLs reaches these bits.
+  // A new authorizer invalidates the cached verdicts.  Its number goes into bits that ACL versions do not use.
   if (services_.has<CurrentAuthorizer>()) version += services_.get<CurrentAuthorizer>().get().number << 48;
   auth::RecentlyAllowed& recently = session_.recently_allowed;
   const bool is_to_be_written = services_.audit.wants_allowed(session_.tenant);

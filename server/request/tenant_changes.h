@@ -7,7 +7,7 @@
 
 namespace muir::server {
 
-// What a change of metadata takes from a tenant's limits.  It is known before the handler runs, so it is the same in a
+// The cost of a metadata change against a tenant's limits.  It is known before the handler runs, so it is the same in a
 // proxy, and in a broker whose controller is in another process.
 struct ChangeCost {
   // A request counts at least once for so many bytes, so that the limits also bound the growth of the logs.

@@ -21,7 +21,7 @@ struct MetadataResponse;
 
 namespace muir::server {
 
-// What a proxy or a link knows of another cluster: its id, its brokers, and which addresses fail.  Every connection to
+// Holds the id, the brokers and the failing addresses of another cluster, for a proxy or a link.  Every connection to
 // that cluster is admitted here: see NodeDialer::Settings::remote.
 // Used from every thread.  It has a lock, which only new connections and responses with addresses take.
 class RemoteCluster {

@@ -109,7 +109,8 @@ OperationResult<> find_kept_deletions(ClusterConnection& cluster, UpstreamInvent
   const auto listed =
       operations::LinkClient(cluster).call_for<KeptDeletions>(deletion_call("deleted", DeletionQuery()));
   if (!listed && listed.error().cause == operations::OperationError::Cause::unreachable) return listed.error();
-  for (const KeptDeletion& kept : listed ? listed->deletions : std::vector<KeptDeletion>())
+  if (!listed) return {};
+  for (const KeptDeletion& kept : listed->deletions)
     if (auto* const owner = belongings_with(inventory, kept.name)) owner->kept_deletions.push_back(kept.id);
   return {};
 }

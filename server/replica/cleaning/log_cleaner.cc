@@ -18,7 +18,8 @@ namespace {
 using Progress = storage::CleaningRound::Progress;
 
 constexpr std::size_t kIoBufferBytesMin = 16 * 1024;
-constexpr std::size_t kEntriesWrittenPerRound = 64;  // Of the checkpoints, on average.
+// Larger checkpoints are written less often, so that a round writes at most this many entries on average.
+constexpr std::size_t kEntriesWrittenPerRound = 64;
 constexpr std::int64_t kWaitingPauseMs = 1000;
 constexpr std::chrono::milliseconds kSleepLongest = std::chrono::hours{24 * 365};  // "Never" is too much for a clock.
 

@@ -110,9 +110,9 @@ class LogCleaner {
   CleanerTurns turns_;
   CleaningQueue queue_;
   CleanerCheckpoints checkpoints_;
-  std::size_t unwritten_rounds_ = 0;  // Those since the checkpoints were last written.
+  std::size_t unwritten_rounds_ = 0;  // Counts the rounds since the checkpoints were last written.
   storage::AppendQueue choosing_;     // One at a time, so that two do not take the same log.
-  storage::AppendQueue writing_;      // Of checkpoints: an older one must not replace a newer.
+  storage::AppendQueue writing_;      // Keeps an older checkpoint from replacing a newer one.
   std::map<std::string, std::set<storage::PartitionName>> hosted_;  // The compacted logs that were seen, by directory.
   std::vector<DuePartitions> due_for_cleaning_;   // By shard; used by the holder of the turn of choosing_.
   std::vector<DuePartitions> due_for_retention_;  // By shard, touched there.

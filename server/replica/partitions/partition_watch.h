@@ -6,7 +6,7 @@
 
 namespace muir::server {
 
-// What a move has changed.  The first two happen for every batch, and mean that nothing else has changed.
+// The kind of a change to a partition.  With `log_end` or `high_watermark`, only that offset has changed.
 enum class Move : std::uint8_t { log_end, high_watermark, any };
 
 // Is notified when a partition has moved: its end, its watermarks, its leader or its existence has changed.

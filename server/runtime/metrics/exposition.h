@@ -46,7 +46,7 @@ class Exposition {
     std::string name_;
     std::string text_;
     bool is_wanted_ = false;
-    std::function<void(Family&)> fill_;  // Of a large family.
+    std::function<void(Family&)> fill_;  // Adds the series of a large gauge.
     const Sink* sink_ = nullptr;         // Takes the text in pieces while `fill_` runs.
   };
 
