@@ -27,13 +27,14 @@ struct Deletion {
   Response::DeleteRecordsPartitionResult result;
 };
 
-Task<void> delete_one(Result<std::shared_ptr<Partition>> partition, Deletion& deletion, Instant deadline) {
+Task<void> delete_one(Result<std::shared_ptr<Partition>> partition, Deletion& deletion, Instant noted_at,
+                      Instant deadline) {
   deletion.result.low_watermark = -1;
   if (!partition) {
     deletion.result.error_code = to_wire(partition.error());
     co_return;
   }
-  const auto low_watermark = co_await (*partition)->upkeep().delete_records(deletion.offset, deadline);
+  const auto low_watermark = co_await (*partition)->upkeep().delete_records(deletion.offset, deadline, noted_at);
   if (low_watermark) {
     deletion.result.low_watermark = low_watermark->value;
   } else {
@@ -77,13 +78,15 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
       topics.insert(key->topic_id);
     }
   }
+  const Instant noted_at = ctx.services().clock.now();
   const bool is_prepared = co_await prepare_to_delete_records(ctx, std::move(topics));
   if (!is_prepared)
     for (Deletion* const one : std::exchange(work, {})) one->result.error_code = ErrorCode::REQUEST_TIMED_OUT;
   const Instant deadline = ctx.services().clock.now() + std::chrono::milliseconds(std::max(request.timeout_ms, 0));
-  co_await fan_out(
-      ctx.services().get<BrokerServices>().replicas, std::move(work),
-      [deadline](auto partition, Deletion& deletion) { return delete_one(std::move(partition), deletion, deadline); });
+  co_await fan_out(ctx.services().get<BrokerServices>().replicas, std::move(work),
+                   [noted_at, deadline](auto partition, Deletion& deletion) {
+                     return delete_one(std::move(partition), deletion, noted_at, deadline);
+                   });
 
   Response response;
   for (std::size_t i = 0; i < deletions.size(); ++i) {

@@ -88,7 +88,7 @@ bool choose_removed(const DeletionNote::Partition& partition, const PartitionReg
 
 ReturnPlan plan_return(const MetadataImage& image, const DeletionNote& note, KeptSurvey& survey, bool counts_joins) {
   constexpr std::size_t kNamedMax = 20;
-  ReturnPlan plan{{.id = note.id}};
+  ReturnPlan plan{{.id = note.id, .source_epochs = leader_epochs_of_source(image, note)}};
   std::map<std::int64_t, std::vector<KeptLog>> by_partition;
   for (const KeptLog& log : survey.logs[note.id]) by_partition[log.partition].push_back(log);
   std::vector<std::int64_t> incomplete;

@@ -99,8 +99,9 @@ struct TopicReturn {
   Uuid id;
   std::string name;
   std::vector<std::vector<KeptLog>> in_sync;  // By partition; the first leads.  Without any, it returns empty.
+  std::int64_t source_epochs = -1;            // See leader_epochs_of_source().  Earlier releases do not send it.
 };
-BOOST_DESCRIBE_STRUCT(TopicReturn, (), (id, name, in_sync))
+BOOST_DESCRIBE_STRUCT(TopicReturn, (), (id, name, in_sync, source_epochs))
 
 // A broker sends this to the controller, which makes all of it or nothing.
 struct DeletionChange {

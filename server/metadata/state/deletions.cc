@@ -179,6 +179,13 @@ bool fits_partitions(const DeletionNote& note, const TopicImage& topic) {
   return topic.partitions.size() <= note.partitions.size();
 }
 
+std::int64_t leader_epochs_of_source(const MetadataImage& image, const DeletionNote& note) {
+  std::int64_t sum = 0;
+  if (const TopicImage* const source = image.topics.find(note.source_id))
+    for (const auto& [index, partition] : source->partitions) sum += partition->leader_epoch.value;
+  return sum;
+}
+
 bool needs_note_for_records(const MetadataImage& image, const TopicImage& topic, std::int64_t now_ms) {
   if (find_system_topic(topic.name.name) != nullptr || is_repartition_topic(topic.name.name)) return false;
   const auto note = note_for_records(image, topic);

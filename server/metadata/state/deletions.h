@@ -73,6 +73,8 @@ std::optional<DeletionNote> note_for_records(const MetadataImage& image, const T
 bool fits_partitions(const DeletionNote& note, const TopicImage& topic);
 // Returns whether a removal of records needs a new note.  One note serves for a quarter of its period.
 bool needs_note_for_records(const MetadataImage& image, const TopicImage& topic, std::int64_t now_ms);
+// Returns the sum of the leader epochs of the topic that has lost the note's records, or 0 without such a topic.
+std::int64_t leader_epochs_of_source(const MetadataImage& image, const DeletionNote& note);
 // Returns the topics of the notes that were added, changed or removed, by the ids of the notes.
 std::map<Uuid, std::string> changed_deletions(const MetadataChanges& changes);
 // Returns the ids that have neither a topic nor a note any more.

@@ -127,6 +127,7 @@ Task<Result<void>> PartitionFollower::append_fetched(ByteView records, Epoch lea
                                                      Offset leader_log_start) {
   const auto self = core_.partition.shared_from_this();
   StorageWait waiting(core_.host.shard.clock().now());
+  std::ignore = has_all_deletions();  // The result stays true, and the topic may be compacted later.
   if (core_.log->config().cleanup_compact) {
     const auto unreliable = co_await find_unreliable_part(records, leader_epoch, leader_high_watermark);
     if (unreliable && !self->recopier().may_discard_from(*unreliable)) co_return ok();

@@ -373,6 +373,25 @@ TEST_F(PartitionTest, DeletedRecordsAreGoneWhenEveryLiveReplicaSaysSo) {
   EXPECT_EQ((*remove(kHighWatermark.value))->value(), Offset{3});
 }
 
+TEST_F(PartitionTest, RecordsAreNotDeletedUnderANoteThatAnUndeleteHasPreparedMeanwhile) {
+  storage::LogConfig config;
+  config.kept_id = Uuid::from_halves(7, 7);
+  const auto partition = open(0, config);
+  lead(partition);
+  append(partition, 3);
+  const auto remove = [&](Instant noted_at) {
+    return run(home(partition), partition->upkeep().delete_records(Offset{2}, after(0), noted_at));
+  };
+  const auto prepare = [&]() -> Task<void> { co_return partition->upkeep().note_undelete(); };
+  const Instant before = after(0);
+  run(home(partition), prepare());
+  pass(milliseconds{1});
+
+  EXPECT_EQ(remove(before).error(), ReplicaErrc::request_timed_out);
+  EXPECT_TRUE(read(partition, 1));
+  EXPECT_EQ(remove(after(0)).value(), Offset{2});
+}
+
 TEST_F(PartitionTest, ACompactedTopicKeepsItsRecords) {
   storage::LogConfig config;
   config.cleanup_delete = false;

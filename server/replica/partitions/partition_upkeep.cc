@@ -66,7 +66,7 @@ Task<Result<void>> PartitionUpkeep::raise_log_start(Offset offset) {
   co_return ok();
 }
 
-Task<Result<Offset>> PartitionUpkeep::delete_records(Offset offset, Instant deadline) {
+Task<Result<Offset>> PartitionUpkeep::delete_records(Offset offset, Instant deadline, Instant noted_at) {
   const auto self = core_.partition.shared_from_this();
   const auto checked = core_.check(std::nullopt, true);
   if (!checked) co_return checked.error();
@@ -78,6 +78,7 @@ Task<Result<Offset>> PartitionUpkeep::delete_records(Offset offset, Instant dead
   if (wanted < Offset{0}) co_return ReplicaErrc::offset_out_of_range;
   const bool is_news = core_.log->log_start_offset() < wanted;
   const bool keeps_records = !config.kept_id.is_zero();
+  if (is_news && keeps_records && noted_at <= undelete_at_) co_return ReplicaErrc::request_timed_out;
   const auto raised = co_await raise_log_start(wanted);
   if (!raised) co_return raised.error();
   // Replicas that begin later lack these records, so a crash must not make this one forget that it has to keep them.

@@ -15,8 +15,11 @@ class PartitionUpkeep {
 
   // Moves the log start to `offset` (-1: the high watermark) and waits for the live replicas to follow.  The low
   // watermark, which is at least that.  Fails with not_leader_or_follower, policy_violation, offset_out_of_range and
-  // request_timed_out.
-  Task<Result<Offset>> delete_records(Offset offset, Instant deadline);
+  // request_timed_out.  The last also occurs if note_undelete() was called since the caller has chosen a note at
+  // `noted_at`, because the records would not return with that note.
+  Task<Result<Offset>> delete_records(Offset offset, Instant deadline, Instant noted_at = Instant::max());
+  // Called when an undelete prepares the records that were removed so far.
+  void note_undelete() { undelete_at_ = core_.host.shard.clock().now(); }
   // Raises the log start at once.  Fails with offset_out_of_range above the high watermark.
   Task<Result<void>> raise_log_start(Offset offset);
   // Deletes the segments that are past retention.
@@ -37,6 +40,7 @@ class PartitionUpkeep {
   PartitionCore& core_;
   PartitionFailures& failures_;
   bool is_doing_chores_ = false;
+  Instant undelete_at_ = Instant::min();
 };
 
 }  // namespace muir::server

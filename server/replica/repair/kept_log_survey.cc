@@ -13,6 +13,7 @@ namespace {
 
 Task<Result<void>> complete_records(Partition& source) {
   const auto log = source.shared_log();
+  source.upkeep().note_undelete();
   co_await complete_kept_log(source.id(), *log, false);
   source.log_moved();
   co_return ok();

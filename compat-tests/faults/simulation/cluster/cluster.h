@@ -40,6 +40,7 @@ struct Outage {
   NodeId node = kNoNode;  // kNoNode if links are cut everywhere.
   Time begin{};
   Time end = kNever;
+  bool stops_commits = false;  // The controllers do not reach each other.
 };
 
 // The nodes of one cluster, and the newest state that any of them knows to be committed.

@@ -15,6 +15,14 @@ namespace {
 // A node that has returned may still be replaced for this long: its process starts, or its connections time out.
 constexpr Duration kReturnTimeMax = 10s;
 
+// If the controllers are cut off when a node returns, they commit the election that it has caused only afterwards.
+Time end_with_delay(const Cluster& cluster, const Outage& outage) {
+  Time end = outage.end;
+  for (const Outage& cut : cluster.outages)
+    if (cut.stops_commits && cut.begin <= outage.end) end = std::max(end, cut.end);
+  return end;
+}
+
 }  // namespace
 
 void AcksOneWorkload::prepare() {
@@ -56,8 +64,9 @@ bool AcksOneWorkload::may_be_lost(std::size_t partition, const Acknowledged& rec
   for (const Leadership& one : leaderships_[partition])
     if (one.begin <= record.time && cluster_.layout.host_of(one.leader.value) == record.host) last = &one;
   if (last == nullptr || last->end == kNever) return false;
-  return last->is_fenced || std::ranges::any_of(cluster_.outages, [last](const Outage& outage) {
-           return outage.node == last->leader && outage.begin <= last->end && last->end - kReturnTimeMax <= outage.end;
+  return last->is_fenced || std::ranges::any_of(cluster_.outages, [&](const Outage& outage) {
+           return outage.node == last->leader && outage.begin <= last->end &&
+                  last->end - kReturnTimeMax <= end_with_delay(cluster_, outage);
          });
 }
 

@@ -71,6 +71,13 @@ std::optional<std::string> ErasedReplicas::check(const ReplicaState& state) {
 }
 
 void ErasedReplicas::follow_image() {
+  const auto before = std::exchange(assigned_, {});
+  for (const auto& [id, topic] : cluster_.image->topics.by_id())
+    for (const auto& [index, partition] : topic->partitions)
+      for (const NodeId broker : partition->replicas)
+        assigned_.emplace(fmt::format("{}-{}", topic->name.name, index.value), broker, id);
+  for (const auto& one : before)
+    if (!assigned_.contains(one)) removed_.emplace(std::get<std::string>(one), std::get<NodeId>(one));
   for (auto& [replica, progress] : replicas_) {
     const auto* const registration = cluster_.image->topics.find(replica.first.first, replica.first.second);
     if (registration != nullptr) progress.last_epoch = registration->partition_epoch;
@@ -79,7 +86,6 @@ void ErasedReplicas::follow_image() {
     const bool keeps_log =
         registration == nullptr || progress.process == kNoProcess || !cluster_.image->cluster.is_active(replica.second);
     progress = {.name = progress.name,
-                .was_removed = true,
                 .last_complete = keeps_log ? progress.last_complete : now(),
                 .process = keeps_log ? kNoProcess : "",
                 .first_epoch = progress.last_epoch + 1,
@@ -95,9 +101,7 @@ bool ErasedReplicas::may_begin_again(std::string_view partition, NodeId broker) 
 }
 
 bool ErasedReplicas::was_removed(std::string_view partition, NodeId broker) const {
-  return std::ranges::any_of(replicas_, [&](const auto& one) {
-    return one.first.second == broker && one.second.name == partition && one.second.was_removed;
-  });
+  return removed_.contains({std::string(partition), broker});
 }
 
 bool ErasedReplicas::may_have_missed_deletions(const TopicPartition& partition, const Progress& progress) const {

@@ -4,6 +4,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "compat-tests/faults/simulation/cluster/cluster.h"
@@ -29,7 +30,6 @@ class ErasedReplicas {
  private:
   struct Progress {
     std::string name;
-    bool was_removed = false;
     Offset high_watermark{0};
     Time last_complete = now();    // It had all committed records then, or did not exist yet.
     std::string process;           // It had them.  Its successor cannot know that until it is in sync.
@@ -42,6 +42,9 @@ class ErasedReplicas {
   const Cluster& cluster_;
   std::map<std::pair<TopicPartition, NodeId>, Progress> replicas_;
   std::map<TopicPartition, Offset> highest_starts_;
+  // These come from the images, because a replica may be removed before it has reported a state.
+  std::set<std::tuple<std::string, NodeId, Uuid>> assigned_;
+  std::set<std::pair<std::string, NodeId>> removed_;
 };
 
 }  // namespace muir::simulation

@@ -94,6 +94,7 @@ void block_everywhere(Fault& fault, std::uint16_t port) {
   const bool rejects = fault.random.percent(50);
   fault.begin(rejects ? "connections are reset and refused" : "packets are dropped");
   add_outage(fault, kNoNode);
+  fault.cluster.outages.back().stops_commits = port == kControllerPort;
   if (port == kControllerPort) fault.suspend_bounds();
   for (const Node& node : fault.cluster.nodes) block_port(fault, node.machine(), port, rejects);
   keep_blocked(fault);

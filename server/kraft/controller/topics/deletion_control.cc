@@ -94,6 +94,9 @@ LinkResult<> write_return(const DecideContext& context, const TopicReturn& wante
   if (!note || note->has_returned || image.topics.find(wanted.id) != nullptr ||
       note->partitions.size() != wanted.in_sync.size() || image.topics.find(StoredTopicView(wanted.name)) != nullptr)
     return LinkError{"The topics have changed meanwhile."};
+  // A new leader does not know that the logs are prepared, and may have removed more records under this note.
+  if (wanted.source_epochs >= 0 && wanted.source_epochs != leader_epochs_of_source(image, *note))
+    return LinkError{"A leader has changed meanwhile."};
   if (const auto why = topic_name_problem(wanted.name)) return LinkError{*why, true};
   if (context.state.colliding_names.find(unify_collision_chars(wanted.name)) != nullptr)
     return LinkError{fmt::format("The name {} collides with another topic. Choose one with --as.", wanted.name), true};

@@ -186,6 +186,27 @@ TEST_F(RetentionChange, AMoveToABrokerWithALowerDefaultIsAChangeOfTheRetention) 
   EXPECT_EQ(noted_ms(), std::vector{7 * kRetentionDayMs});
 }
 
+TEST_F(RetentionChange, RemovedRecordsReturnOnlyUnderTheLeadersThatHavePreparedThem) {
+  EXPECT_TRUE(alter({of_topic("retention.ms", "1")}));
+  const MetadataImage& image = controller.image();
+  const DeletionNote note = note_for_records(image, *image.topics.find(StoredTopicView("audit"))).value();
+  const auto prepare = [&] {
+    return DeletionChange{.returns = {{note.id, "again", {{}}, leader_epochs_of_source(controller.image(), note)}},
+                          .prepared_ms = context().wall_ms};
+  };
+  const auto commit = [&](const DeletionChange& change) {
+    KeptTexts kept;
+    const auto request = make_link_request(deletion_call(kDeletionChangeVerb, change), kept);
+    return read_link_response(run(controller.incremental_alter_configs(context(), request)));
+  };
+  const DeletionChange outdated = prepare();
+  heartbeat(2, true);
+
+  EXPECT_EQ(commit(outdated).error().message, "A leader has changed meanwhile.");
+  EXPECT_TRUE(commit(prepare()));
+  EXPECT_NE(controller.image().topics.find(StoredTopicView("again")), nullptr);
+}
+
 TEST_F(RetentionChange, ANewPartitionBeginsANewNote) {
   EXPECT_TRUE(alter({of_topic("retention.ms", "1")}));
   sweep();
