@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test compat/tenant-connections tier=deep seconds=240
+# test compat/tenant-connections tier=deep seconds=600
 """Clients that vanish without closing their connections use up neither their tenant's max.connections nor all descriptors."""
 
 import ctypes

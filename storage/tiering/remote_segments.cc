@@ -46,7 +46,8 @@ bool RemoteSegments::apply(const RemoteSegment& record) {
   return true;
 }
 
-void RemoteSegments::for_each_record(const std::function<void(const RemoteSegment&)>& take) const {
+std::optional<Offset> RemoteSegments::for_each_record(const std::function<void(const RemoteSegment&)>& take,
+                                                      Offset from, std::size_t count_max) const {
   using enum RemoteState;
   const auto add_history = [&](const RemoteSegment& segment) {
     RemoteSegment record = segment;
@@ -57,7 +58,13 @@ void RemoteSegments::for_each_record(const std::function<void(const RemoteSegmen
   };
   if (const Offset last = deleted_end_ + -1; last.value >= 0)
     add_history({.start_offset = last, .last_offset = last, .epochs = {{Epoch{0}, last}}, .state = delete_finished});
-  for (const RemoteSegment& segment : all()) add_history(segment);
+  std::size_t count = 0;
+  for (const RemoteSegment& segment : reaching(from)) {
+    if (count++ >= count_max && from < segment.last_offset) return segment.last_offset;
+    from = segment.last_offset;
+    add_history(segment);
+  }
+  return std::nullopt;
 }
 
 const RemoteSegment* RemoteSegments::find(const Uuid& id) const {

@@ -30,8 +30,10 @@ class RemoteSegments {
 
   // Returns the highest end of a finished segment whose deletion is recorded.
   Offset deleted_end() const { return deleted_end_; }
-  // Passes records that lead to this state to `take`.
-  void for_each_record(const std::function<void(const RemoteSegment&)>& take) const;
+  // Passes records that lead to this state to `take`.  It begins with the segments that reach `from`, and ends after
+  // about `count_max` of them.  Returns the `from` of the rest.
+  std::optional<Offset> for_each_record(const std::function<void(const RemoteSegment&)>& take, Offset from = kNoOffset,
+                                        std::size_t count_max = SIZE_MAX) const;
 
   // Returns whether the upload of a segment never finished.  Its objects may still appear in the store.
   bool is_unfinished(const Uuid& id) const { return unfinished_.contains(id); }

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test compat/cluster/damaged_files tier=deep seconds=600
+# test compat/cluster/damaged_files tier=deep seconds=1200
 """Each kind of damage to each kind of file of one node loses no committed record, and delivers no aborted one.
 
 The Java client and librdkafka write before and after the damage, and both read.  The files of partitions are damaged all

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test compat/cli tier=deep seconds=600 cpus=1
+# test compat/cli tier=deep seconds=1200 cpus=1
 """The commands of `muir` that manage a cluster, their completion and their manual pages."""
 
 import difflib

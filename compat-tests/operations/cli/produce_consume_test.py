@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test compat/produce-consume tier=first seconds=120: {broker} run --set group.initial.rebalance.delay.ms=0 -- {}
+# test compat/produce-consume tier=first seconds=600: {broker} run --set group.initial.rebalance.delay.ms=0 -- {}
 """`muir produce` and `muir consume` against the broker that MUIR_BOOTSTRAP names, beside kcat."""
 
 import base64

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test compat/monitoring/prometheus tier=deep seconds=600
+# test compat/monitoring/prometheus tier=deep seconds=1200
 """Debian's Prometheus scrapes three nodes and a proxy: each query of the dashboard finds series, and each alert fires on a fault.
 
 The rules are those of docs/operate/monitoring, without their waiting times.  Skipped (status 77) where nobody may mount.

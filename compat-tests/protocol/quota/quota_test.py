@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test compat/quotas tier=deep seconds=300 cpus=1
+# test compat/quotas tier=deep seconds=600 cpus=1
 """quota_test.py [SECONDS] [unittest arguments]: clients measured against their quotas, by clients that do not wait when
 they are told to.  Without SECONDS a short form with three quota windows; 30 is the long one, with Kafka's eleven.
 

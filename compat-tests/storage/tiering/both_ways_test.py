@@ -25,7 +25,8 @@ class Plain(TieredCase):
         self.offsets_by_time: dict[int, int] = {}
         self.producers: set[int] = set()
         settings = {"rsm.config.compression.enabled": str(self.is_compressed).lower(), "rsm.config.key.prefix": "cluster/",
-                    "broker.session.timeout.ms": "60000", "remote.fetch.max.wait.ms": "30000", **tiering.aiven_class_path()}
+                    "broker.session.timeout.ms": "60000", "remote.fetch.max.wait.ms": "30000",
+                    "muir.tiered.orphan.delay.ms": "1000", **tiering.aiven_class_path()}
         if self.is_encrypted:
             settings |= tiering.encryption(self.folder)
         if self.is_compressed:
@@ -94,6 +95,10 @@ class Plain(TieredCase):
                 topic.reassign(replicas)
                 self.check(topic)
                 self.write(topic)
+            if kind == "muir":  # Apache Kafka then starts with a trimmed topic.
+                metadata = self.topic(METADATA_TOPIC)
+                [partition] = metadata_records.used_partitions(metadata)
+                metadata.wait_for(EARLIEST, metadata_records.outgrow(metadata, partition, 2000) - 1000, partition)
         self.check(topic)
         self.check_objects(topic)
         topic.delete()

@@ -3,10 +3,12 @@
 import contextlib
 import dataclasses
 import struct
+import time
 
 from harness.cursor import Cursor
 from harness.request_fields import NO_TAGS, compact_array, compact_text
-from harness.tiering import METADATA_TOPIC, Topic
+from harness.record_batch import record_batch
+from harness.tiering import EARLIEST, LATEST, METADATA_TOPIC, Topic
 
 COPY_STARTED, COPY_FINISHED, DELETE_STARTED, DELETE_FINISHED = range(4)
 PARTITIONS = 3  # As in quick_settings().
@@ -26,7 +28,7 @@ class Segment:
 def segments_of(topic: Topic, state: int | None = COPY_FINISHED) -> list[Segment]:
     """Returns the topic's segments that are in this state now, or all of them."""
     with contextlib.closing(Topic(",".join(topic.addresses), METADATA_TOPIC)) as metadata:
-        values = [value for partition in range(PARTITIONS) for value in metadata.read(0, partition).values()]
+        values = [value for partition in range(PARTITIONS) for value in metadata.read(metadata.offset(EARLIEST, partition), partition).values()]
     segments: dict[bytes, Segment] = {}
     for cursor in map(Cursor, values):
         kind, _, (topic_id, _, segment_id) = cursor.take("3s"), cursor.compact_string(), cursor.take("16six16sx")
@@ -47,3 +49,16 @@ def finished_upload(topic: Topic, offset: int, timestamp_ms: int) -> tuple[bytes
                + struct.pack(">i", 1 << 30) + NULL + bytes([COPY_STARTED]))
     finished = struct.pack(">iq", 1, timestamp_ms) + NULL + bytes([COPY_FINISHED])
     return SEGMENT + segment_id + started + NO_TAGS, UPDATE + segment_id + finished + NO_TAGS
+
+
+def outgrow(metadata: Topic, partition: int, count: int = 10_000) -> int:
+    """Repeats the first update in a partition of the metadata topic, which changes nothing.  Returns the new end."""
+    values = metadata.read(metadata.offset(EARLIEST, partition), partition).values()
+    batch = record_batch([next(value for value in values if value.startswith(UPDATE))] * 1000, int(time.time() * 1000))
+    for _ in range(count // 1000):
+        metadata.produce(batch, partition)
+    return metadata.offset(LATEST, partition)
+
+
+def used_partitions(metadata: Topic) -> list[int]:
+    return [partition for partition in range(PARTITIONS) if metadata.offset(LATEST, partition) > 0]

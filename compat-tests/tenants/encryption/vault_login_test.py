@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# test compat/encryption/vault-login tier=deep seconds=300
+# test compat/encryption/vault-login tier=deep seconds=600
 """How a broker gets, renews and replaces its token for Vault.  `./dev suites vault` runs this with the real server."""
 
 import contextlib

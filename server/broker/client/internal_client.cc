@@ -26,8 +26,8 @@ Task<Result<ClusterClient::Fetched>> await_and_read(Partition& partition, Offset
 }
 
 Task<Result<Offset>> append_and_commit(Partition& partition, MutableByteView batch, storage::AppendOrigin origin,
-                                       milliseconds timeout) {
-  const auto appended = co_await partition.appender().append(batch, true, origin);
+                                       milliseconds timeout, Offset required_end = kNoOffset) {
+  const auto appended = co_await partition.appender().append(batch, true, origin, {}, required_end);
   if (appended.error) co_return appended.error;
   const Instant deadline = Shard::current()->clock().now() + timeout;
   const auto committed =
@@ -120,6 +120,29 @@ Task<CallResult<Offset>> InternalClient::produce(const NamedPartition& partition
   const auto end = co_await replicas_.on_partition(*key, append);
   if (!end) co_return local_failure(end.error());
   co_return *end;
+}
+
+Task<CallResult<Offset>> InternalClient::append_at(const NamedPartition& partition, MutableByteView batch, Offset end) {
+  const auto key = key_if_led_here(partition);
+  if (!key) co_return no_leader();
+  const auto append = [&](Partition& own) {
+    return append_and_commit(own, batch, settings_.origin, settings_.timeout, end);
+  };
+  const auto new_end = co_await replicas_.on_partition(*key, append);
+  if (!new_end) co_return local_failure(new_end.error());
+  co_return *new_end;
+}
+
+Task<CallResult<>> InternalClient::raise_log_start(const NamedPartition& partition, Offset start) {
+  const auto key = key_if_led_here(partition);
+  if (!key) co_return no_leader();
+  const auto raise = [start](Partition& own) {
+    return own.upkeep().delete_records(start, Shard::current()->clock().now());
+  };
+  const auto raised = co_await replicas_.on_partition(*key, raise);
+  // The followers learn of it from their next fetch.
+  if (!raised && raised.error() != ReplicaErrc::request_timed_out) co_return local_failure(raised.error());
+  co_return CallResult<>();
 }
 
 }  // namespace muir::server

@@ -36,6 +36,11 @@ class InternalClient final : public ClusterClient {
   Task<CallResult<Offset>> produce(const NamedPartition& partition, MutableByteView batch,
                                    std::chrono::milliseconds commit_timeout) override;
 
+  // These two need a partition that this broker leads.  The first fails with OFFSET_OUT_OF_RANGE unless it ends at
+  // `end`.
+  Task<CallResult<Offset>> append_at(const NamedPartition& partition, MutableByteView batch, Offset end);
+  Task<CallResult<>> raise_log_start(const NamedPartition& partition, Offset start);
+
   // Fails the requests to other brokers, and all later calls.
   void close();
 

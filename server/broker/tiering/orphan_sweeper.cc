@@ -31,6 +31,7 @@ void OrphanSweeper::begin_round(Instant began) {
 Task<void> OrphanSweeper::find_orphans(PartitionId metadata_partition, Instant began) {
   co_await YieldToLoop();
   const bool is_read = co_await metadata_.catch_up(metadata_partition, began);
+  if (is_read) co_await metadata_.trim(metadata_partition);
   being_searched_.erase(metadata_partition);
   if (!is_read) co_return;
   const TieringSettings& settings = context_.settings;

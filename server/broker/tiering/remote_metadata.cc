@@ -3,7 +3,10 @@
 #include <utility>
 
 #include "server/kraft/channel/system_topic_creation.h"
+#include "server/metadata/links/link_record.h"
+#include "server/metadata/links/state_calls.h"
 #include "server/metadata/state/deletions.h"
+#include "server/replica/partitions/special_timestamp.h"
 #include "storage/log/batches/state_records.h"
 #include "storage/stores/file_store.h"
 #include "storage/tiering/remote_records.h"
@@ -142,6 +145,9 @@ Task<bool> RemoteMetadata::catch_up(PartitionId place, Instant since, Offset end
   CallResult<> read;
   if (!table.has_tried_checkpoint) read = co_await load_checkpoint(table);
   if (read) read = co_await table.replay.catch_up(*client, end_min, std::chrono::milliseconds{0});
+  // The records after the table's end may have been trimmed.
+  if (read.error().code == wire::ErrorCode::OFFSET_OUT_OF_RANGE)
+    read = co_await table.replay.catch_up(*client, end_min, std::chrono::milliseconds{0});
   if (!read) {
     note_failure(read.error(), client);
     table.last_failure_ended = context_.now();
@@ -232,6 +238,12 @@ Task<std::optional<std::vector<storage::RemoteRecord>>> RemoteMetadata::some_new
   co_return newest;
 }
 
+void RemoteMetadata::Table::reset() {
+  entries.clear();
+  rewrite.reset();
+  next_count_at = Offset{0};
+}
+
 CallResult<> RemoteMetadata::Table::apply(std::string_view /*key*/, std::optional<ByteView> value) {
   --records_until_checkpoint;
   last_value = as_text(value.value_or(ByteView()));
@@ -267,6 +279,76 @@ Task<bool> RemoteMetadata::write(storage::RemotePartition partition, std::vector
   note_failure(end.error(), client);
   warn("Failed to write the remote log metadata", *place, end.error().message);
   co_return false;
+}
+
+Task<void> RemoteMetadata::trim(PartitionId place) {
+  constexpr std::int64_t kRecordsMin = 1'000;
+  constexpr std::int64_t kRecordsPerSegmentMax = 8;  // A stored segment has two, and a deleted one four.
+  // Commands and brokers that are reading the old records get this long to finish.
+  const auto delay = std::min<std::chrono::milliseconds>(context_.settings.orphan_delay, std::chrono::hours{1});
+  Table& table = tables_.at(place);
+  const NamedPartition& partition = table.replay.partition();
+  if (table.rewrite && table.rewrite->ended_at + delay <= context_.now()) {
+    const auto raised = co_await as_broker_.raise_log_start(partition, table.rewrite->start);
+    if (raised) table.rewrite.reset();
+  }
+  // Brokers of Apache Kafka and of earlier releases would report a trimmed log as lost.
+  if (table.rewrite || table.replay.end() < table.next_count_at ||
+      !check_links_level(context_.image(), kLinksLevelOfState))
+    co_return;
+  const auto log_start = co_await as_broker_.list_offset(partition, kEarliestTimestamp);
+  if (!log_start || loaded_table(place) == nullptr) co_return;
+  const Offset start = table.replay.end();
+  std::vector<PartitionKey> keys;
+  std::int64_t records_max = kRecordsMin;
+  for (const auto& [key, entry] : table.entries) {
+    if (entry.segments.empty() && context_.image().topics.find(key.topic_id) == nullptr &&
+        !has_deletion(context_.image(), key.topic_id))
+      continue;
+    keys.push_back(key);
+    records_max += kRecordsPerSegmentMax * (std::ssize(entry.segments) + 2);
+  }
+  table.next_count_at = start + kRecordsMin;
+  if (start - *log_start <= records_max) co_return;
+  table.rewrite = {start, Instant()};  // A reset of the table removes it.
+  for (const PartitionKey& key : keys) {
+    const bool is_written = co_await rewrite(table, key);
+    if (!is_written) table.rewrite.reset();
+    if (!table.rewrite) co_return;
+  }
+  if (table.rewrite) table.rewrite->ended_at = context_.now();
+}
+
+// A batch is appended only directly after the records from which it was made.  Otherwise it could bring back a segment
+// that another broker has deleted meanwhile.
+Task<bool> RemoteMetadata::rewrite(Table& table, PartitionKey key) {
+  constexpr std::size_t kBatchSegmentsMax = 200;
+  constexpr int kConflictsMax = 20;
+  const PartitionId place = table.replay.partition().index;
+  Offset end = kNoOffset;
+  int conflicts = 0;
+  for (std::optional<Offset> from = kNoOffset; from;) {
+    const bool is_read = co_await catch_up(place, context_.now(), end);
+    const auto turn = co_await table.reads.turn();
+    if (!is_read || loaded_table(place) == nullptr || context_.is_stopping) co_return false;
+    const auto entry = table.entries.find(key);
+    if (entry == table.entries.end()) break;
+    std::vector<storage::RemoteSegment> records;
+    const auto take = [&](const storage::RemoteSegment& record) {
+      records.emplace_back(record).event_timestamp_ms = context_.wall_ms();
+    };
+    const auto rest = entry->second.segments.for_each_record(take, *from, kBatchSegmentsMax);
+    if (records.empty()) break;
+    auto batch = batch_of({entry->second.topic, key.topic_id, key.partition}, records);
+    if (!batch) co_return false;
+    const auto appended = co_await as_broker_.append_at(table.replay.partition(), *batch, table.replay.end());
+    conflicts = appended ? 0 : conflicts + 1;
+    if (!appended && (appended.error().code != wire::ErrorCode::OFFSET_OUT_OF_RANGE || conflicts > kConflictsMax))
+      co_return false;
+    if (appended) from = rest;
+    end = appended ? *appended : table.replay.end() + 1;
+  }
+  co_return true;
 }
 
 std::vector<PartitionId> RemoteMetadata::led_here() const {

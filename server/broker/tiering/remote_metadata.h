@@ -41,6 +41,11 @@ class RemoteMetadata {
   Task<bool> write(storage::RemotePartition partition, std::vector<storage::RemoteSegment> segments,
                    storage::RemoteState state);
 
+  // Called by the leader of `place` after a catch_up(), one call at a time.  If most records are of deleted segments,
+  // it writes those of the others again.  A later call deletes what lies before them.  The next call repeats a failed
+  // one.
+  Task<void> trim(PartitionId place);
+
   // Returns the partitions of the metadata topic that this broker leads.
   std::vector<PartitionId> led_here() const;
   // Returns the partitions with segments in one of them whose topic is not in the image.
@@ -58,11 +63,17 @@ class RemoteMetadata {
     storage::RemoteSegments segments;
   };
 
+  // The records from `start` on describe all segments.
+  struct Rewrite {
+    Offset start;
+    Instant ended_at;
+  };
+
   // The content of one partition of the metadata topic.
   struct Table final : ReplayTable {
     Table(RemoteMetadata& metadata, PartitionId place);
     CallResult<> apply(std::string_view key, std::optional<ByteView> value) override;
-    void reset() override { entries.clear(); }
+    void reset() override;
 
     RemoteMetadata& owner;
     TopicReplay replay;
@@ -73,10 +84,13 @@ class RemoteMetadata {
     bool has_tried_checkpoint = false;
     std::int64_t records_until_checkpoint = 0;
     std::string last_value;
+    std::optional<Rewrite> rewrite;
+    Offset next_count_at{0};  // The end at which trim() counts the segments again.
   };
 
   Task<CallResult<>> load_checkpoint(Table& table);
   Task<void> store_checkpoint(Table& table);
+  Task<bool> rewrite(Table& table, PartitionKey key);
   void note_failure(const CallError& error, const InternalClient* used);
   const TopicImage* topic() const;
   std::optional<PartitionId> place_of(const PartitionKey& key) const;

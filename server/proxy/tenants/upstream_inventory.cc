@@ -106,10 +106,10 @@ OperationResult<> find_group_settings(ClusterConnection& cluster, UpstreamInvent
 
 // Other clusters, and earlier releases of Muir, reject the call.
 OperationResult<> find_kept_deletions(ClusterConnection& cluster, UpstreamInventory& inventory) {
-  const auto listed =
-      operations::LinkClient(cluster).call_for<KeptDeletions>(deletion_call("deleted", DeletionQuery()));
-  if (!listed && listed.error().cause == operations::OperationError::Cause::unreachable) return listed.error();
-  if (!listed) return {};
+  const auto listed = operations::LinkClient(cluster, "It keeps no deletions.")
+                          .call_for<KeptDeletions>(deletion_call("deleted", DeletionQuery()));
+  if (!listed && listed.error().code == ErrorCode::UNSUPPORTED_VERSION) return {};
+  if (!listed) return listed.error();
   for (const KeptDeletion& kept : listed->deletions)
     if (auto* const owner = belongings_with(inventory, kept.name)) owner->kept_deletions.push_back(kept.id);
   return {};

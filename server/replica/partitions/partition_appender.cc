@@ -43,12 +43,14 @@ Task<void> reject_false_duplicate(PartitionCore& core, storage::LeaderAppend& ap
 }  // namespace
 
 Task<AppendResult> PartitionAppender::append(MutableByteView records, bool all_in_sync, storage::AppendOrigin origin,
-                                             storage::TransactionChecks checks) {
+                                             storage::TransactionChecks checks, Offset required_end) {
   const auto self = core_.partition.shared_from_this();
   const SamePayer payer;
   StorageWait waiting(core_.host.shard.clock().now());
   const auto turn = co_await core_.changes.turn();
   payer.enter();
+  if (required_end != kNoOffset && required_end != core_.log->log_end_offset())
+    co_return AppendResult{.error = ReplicaErrc::offset_out_of_range};
   QueuedAppend queued{{records, origin, checks}, all_in_sync};
   QueuedAppend* const only = &queued;
   co_await append_in_turn({&only, 1});

@@ -21,9 +21,10 @@ class PartitionAppender {
 
   // Appends to the log of the leader, in the order of the calls.  `all_in_sync` (acks=-1): refuses at once what
   // min.insync.replicas would not let commit.  `records` stays alive and untouched until the task has ended.
-  // Fails with not_leader_or_follower, not_enough_replicas, or what the log said.
+  // Fails with not_leader_or_follower, not_enough_replicas, or what the log said.  Fails with offset_out_of_range if
+  // `required_end` is given and the log ends elsewhere.
   Task<AppendResult> append(MutableByteView records, bool all_in_sync, storage::AppendOrigin origin,
-                            storage::TransactionChecks checks = {});
+                            storage::TransactionChecks checks = {}, Offset required_end = kNoOffset);
   // Does the same at the end of the loop turn, so that one write serves all appends of the turn (ADR 115).  Keeps the
   // order of the calls.  The caller must await `queued`.
   void submit(QueuedAppend& queued);

@@ -392,6 +392,19 @@ TEST_F(PartitionTest, RecordsAreNotDeletedUnderANoteThatAnUndeleteHasPreparedMea
   EXPECT_EQ(remove(after(0)).value(), Offset{2});
 }
 
+TEST_F(PartitionTest, AnAppendThatRequiresAnEndFailsAfterAnotherAppend) {
+  const auto partition = open(0);
+  lead(partition);
+  append(partition, 3);
+  OwnedBytes batch = storage::testing::make_batch({.records = 1});
+  const auto append_at = [&](Offset end) {
+    return run(home(partition), partition->appender().append(batch, true, storage::AppendOrigin::client, {}, end));
+  };
+
+  EXPECT_EQ(append_at(Offset{2}).error, ReplicaErrc::offset_out_of_range);
+  EXPECT_EQ(append_at(Offset{3}).end_offset(), Offset{4});
+}
+
 TEST_F(PartitionTest, ACompactedTopicKeepsItsRecords) {
   storage::LogConfig config;
   config.cleanup_delete = false;

@@ -16,6 +16,11 @@ Task<void> PartitionUpkeep::apply_retention() {
   const auto self = core_.partition.shared_from_this();
   const auto turn = co_await core_.changes.turn();
   if (core_.stopped) co_return;
+  if (core_.log->config().reserves_space && core_.log->log_start_offset() > Offset{0}) {
+    constexpr std::uint64_t kSegmentBytesMin = 1 << 20;  // Its segments do not roll by their age.
+    const auto rolled = co_await core_.log->retention().roll_early(kSegmentBytesMin);
+    if (!rolled) std::ignore = failures_.failed(rolled.error());
+  }
   const auto deleted = co_await core_.log->retention().delete_old_segments(core_.state.is_leader());
   if (!deleted) std::ignore = failures_.failed(deleted.error());
   if (core_.state.log_start_offset() < core_.log->log_start_offset())

@@ -1,0 +1,76 @@
+#!/usr/bin/env python3
+# test compat/tiering/trimming tier=deep seconds=600
+"""__remote_log_metadata stays in proportion to the stored segments, and every reader still finds all of them."""
+
+import concurrent.futures
+import json
+import unittest
+
+from harness.commands import must_muir
+from harness.polling import eventually
+from harness.tiered_case import TieredCase
+from harness.tiering import EARLIEST, LATEST, METADATA_TOPIC
+from storage.tiering.metadata_records import outgrow, segments_of, used_partitions
+
+STORED_SEGMENTS = 210  # One batch of the rewrite has 200.
+
+
+class Trimming(TieredCase):
+    def setUp(self) -> None:
+        super().setUp()
+        self.nodes = self.start_cluster({"muir.tiered.orphan.delay.ms": "300"})
+        self.events, self.metadata = self.topic().create(replicas=[[2, 3]]), self.topic(METADATA_TOPIC)
+
+    def trim(self) -> None:
+        [partition] = used_partitions(self.metadata)
+        outgrow(self.metadata, partition)
+        eventually("the topic is trimmed",
+                   lambda: self.metadata.offset(LATEST, partition) - self.metadata.offset(EARLIEST, partition) < 3000)
+
+    def check_store(self) -> None:
+        node = self.nodes[0]
+        overrides = [f"--override={key}={value}" for key, value in node.settings.items()]
+        found = json.loads(must_muir("tiered", "check", node.file, *overrides, "-b", node.address, "--output", "json"))
+        self.assertEqual((found["missing"], found["unlisted"], found["orphaned"]), ([], [], []))
+
+    def test_new_and_outdated_readers_find_the_stored_segments(self) -> None:
+        end = self.events.fill_store(STORED_SEGMENTS + 3)
+        self.events.delete_records(40)
+        eventually("two segments are deleted", lambda: len(segments_of(self.events)) == STORED_SEGMENTS)
+        stored = segments_of(self.events)
+        self.trim()
+        self.assertEqual(segments_of(self.events), stored)
+        for leader in 3, 1:
+            self.events.reassign([leader])
+            self.events.verify(40, end)
+        self.check_store()
+        for node in self.nodes:
+            self.assertNotIn("remote log metadata", node.log.read_text())
+
+    def test_the_files_shrink_on_all_replicas(self) -> None:
+        self.events.fill_store(2)
+        for _ in range(10):
+            self.trim()
+        for node in self.nodes:
+            def has_shrunk(folder=node.data) -> bool:
+                return not all((path / f"{0:020}.log").exists() for path in folder.glob(METADATA_TOPIC + "-*"))
+
+            eventually(f"node {node.node_id} deletes the first segment", has_shrunk)
+
+    def test_a_segment_that_is_deleted_meanwhile_does_not_return(self) -> None:
+        end = self.events.fill_store(60)
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            trimming = pool.submit(lambda: [self.trim() for _ in range(5)])
+            for start in range(20, end - 20, 20):
+                self.events.delete_records(start)
+                eventually("the objects are deleted", lambda start=start: self.uploaded(self.events)[0] == start)
+                if trimming.done():
+                    break
+            trimming.result()
+        self.trim()
+        self.assertEqual([one.start for one in segments_of(self.events)], list(range(start, end - 20, 20)))
+        self.check_store()
+
+
+if __name__ == "__main__":
+    unittest.main()
