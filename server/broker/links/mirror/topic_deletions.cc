@@ -101,6 +101,33 @@ Task<LinkResult<>> follow_undeleted(MirrorPass& pass, const TopicImage& here, co
   co_return done;
 }
 
+// Only its release gives a copy such a lead over the leader epochs of its source.
+bool is_released_copy(const MetadataImage& image, const TopicImage& here, const SourceTopic& there) {
+  if (find_copy(image, here.id) || is_marked(image, here.id, TopicMark::drill)) return false;
+  const std::int64_t highest = std::ranges::max(there.partitions, {}, &SourcePartition::leader_epoch).leader_epoch;
+  for (const auto& [index, partition] : here.partitions)
+    if (partition->leader_epoch.value - highest < LinkChange::kReleaseEpochs / 2) return false;
+  return true;
+}
+
+// An earlier release has not noted the copies that it has kept.  This notes those whose topic the source has again.
+Task<LinkResult<>> note_earlier_kept_copies(MirrorPass& pass) {
+  if (pass.settings.deletes_topics || pass.link.phase != LinkPhase::copying) co_return LinkResult<>();
+  const MetadataImagePtr image = pass.context.image();
+  const ConfigMap& items = mirrored_items(*image, pass.link.name);
+  LinkChange change;
+  for (const auto& [name, there] : pass.layout.topics) {
+    if (pass.budget.is_spent(2)) co_await pass.budget.next();
+    if (there.error != ErrorCode::NONE || there.partitions.empty() || there.id.is_zero()) continue;
+    const TopicImage* const here = image->topics.find(pass.names.topic_id(there.id));
+    if (here == nullptr || !is_released_copy(*image, *here, there) || !pass.names.topic(name)) continue;
+    const std::string item = std::string(kKeptCopyItem) + there.id.to_string();
+    if (!items.contains(item) && change.mirrored.size() < LinkChange::kTopicsMax) change.mirrored[item] = true;
+  }
+  if (change.mirrored.empty()) co_return LinkResult<>();
+  co_return co_await pass.commit(std::move(change));
+}
+
 Task<LinkResult<>> follow_all_undeleted(MirrorPass& pass) {
   const MetadataImagePtr image = pass.context.image();
   const ConfigMap& items = mirrored_items(*image, pass.link.name);
@@ -135,7 +162,8 @@ bool is_other_topic(const SourceTopic& there, const TopicCopy& copy, const Topic
 
 Task<LinkResult<>> mirror_deletions(MirrorPass& pass) {
   if (!pass.is_dry && !pass.is_reversing()) {
-    const auto followed = co_await follow_all_undeleted(pass);
+    auto followed = co_await note_earlier_kept_copies(pass);
+    if (followed) followed = co_await follow_all_undeleted(pass);
     pass.note(followed);
   }
   const MetadataImagePtr image = pass.context.image();
