@@ -16,6 +16,8 @@ from harness.released.released_cluster import FOR_EVER
 from harness.tiering import EARLIEST, EARLIEST_LOCAL, LATEST, LATEST_TIERED, Topic
 
 LINK = "standby"
+# The default would close the active segment at the first write to an old archive.
+NO_ROLL = {"segment.ms": str(1 << 50)}
 
 SETTINGS = f"""\
 process.roles=broker,controller

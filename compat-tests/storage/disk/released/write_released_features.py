@@ -16,11 +16,9 @@ from harness.broker_process import new_cluster_id
 from harness.disk.marked_records import TENANT
 from harness.polling import eventually
 from harness.tiering import Transaction
-from storage.disk.released.released_features import LINK, ReleasedFeatures
+from storage.disk.released.released_features import LINK, NO_ROLL, ReleasedFeatures
 from storage.disk.released.write_released_cluster import HERE, HOST, without_owner
 
-# The default would close the active segment at the first write to an old archive.
-NO_ROLL = {"segment.ms": str(1 << 50)}
 LOCAL = {"remote.storage.enable": "false", "local.retention.bytes": "-2", "segment.bytes": "1048576"}
 
 
