@@ -42,10 +42,24 @@ operations::OperationResult<LinkCall> definition_call(const LinkArguments& given
   return LinkCall{given.name, given.verb, to_link_json(LinkDefinition{*settings, given.is_confirmed})};
 }
 
+// The brokers of an earlier release do not know what they leave out.  They say that they do not know the call only
+// if it names a link.
+void add_losses_of_earlier_release(const LinkClient& client, const std::string& link,
+                                   std::vector<LinkFinding>& findings) {
+  const auto losses = LinkClient(client.cluster(), "").call({link, std::string(kLossesVerb), {}});
+  if (losses || losses.error().code != wire::ErrorCode::UNSUPPORTED_VERSION) return;
+  findings.push_back({LinkSeverity::warning, "not-copied", "an earlier release",
+                      "This cluster runs an earlier release. From a Muir source it copies neither protections nor the "
+                      "usage of tenants, and it cannot list what else is lost. After a failover it may give out the "
+                      "ids of lost schemas again. Upgrade it."});
+}
+
 JsonResult run_examination(LinkClient& client, const LinkArguments& given) {
   const auto call = definition_call(given);
   if (!call) return call.error();
-  return as_json(client.call_for<std::vector<LinkFinding>>(*call));
+  auto findings = client.call_for<std::vector<LinkFinding>>(*call);
+  if (findings && given.verb == "check") add_losses_of_earlier_release(client, given.name, *findings);
+  return as_json(findings);
 }
 
 // A client file replaces all settings for TLS and SASL.

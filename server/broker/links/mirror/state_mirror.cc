@@ -40,6 +40,30 @@ Task<LinkResult<>> write_own_state(MirrorPass& pass, const MirrorEdits& edits) {
   return pass.commit(std::move(change));
 }
 
+// The report of a failover needs the names when the source has failed.
+Task<LinkResult<>> note_not_copied(MirrorPass& pass, std::vector<std::string> names) {
+  const std::string text = boost::json::serialize(to_link_json(names));
+  const auto noted = pass.link.notes.find(kNotCopiedNote);
+  if (pass.is_dry || (noted == pass.link.notes.end() ? names.empty() : noted->second == text)) co_return LinkResult<>();
+  LinkChange change;
+  change.notes[kNotCopiedNote] = text;
+  co_return co_await pass.commit(std::move(change));
+}
+
+// Without the source's list of what it has, each kind that a standby loses is announced.
+Task<LinkResult<>> announce_possible_losses(MirrorPass& pass) {
+  if (!is_standby(pass.link) || (!pass.is_dry && pass.link.phase != LinkPhase::copying)) co_return LinkResult<>();
+  std::vector<std::string> names(1, std::string(row_of(StateKind::protections).name));
+  for (const StateRow& row : state_catalog()) {
+    if (row.standby != OnStandby::lost) continue;
+    names.emplace_back(row.name);
+    if (pass.is_dry)
+      pass.report(LinkSeverity::note, "not-copied", row.name,
+                  fmt::format("A failover loses {}, if the source has any.", row.name));
+  }
+  co_return co_await note_not_copied(pass, std::move(names));
+}
+
 }  // namespace
 
 Task<LinkResult<>> StateMirror::run(MirrorPass& pass) {
@@ -58,7 +82,8 @@ Task<LinkResult<>> StateMirror::run(MirrorPass& pass) {
     pass.report(is_standby(pass.link) ? LinkSeverity::warning : LinkSeverity::note, "not-copied", "protections",
                 "Protections are not copied. That needs Muir 0.3 on all nodes of both clusters, and DescribeConfigs on "
                 "the source cluster.");
-    co_return LinkResult<>();
+    next_announcement_ = {};
+    co_return co_await announce_possible_losses(pass);
   }
 
   ItemMirror items(pass, MirrorKind::own_state, "protections");
@@ -85,7 +110,6 @@ Task<LinkResult<>> StateMirror::run(MirrorPass& pass) {
   co_return done;
 }
 
-// The report of a failover needs them when the source has failed.
 Task<LinkResult<>> StateMirror::announce_losses(MirrorPass& pass) {
   constexpr int kPassesPerAnnouncement = 12;
   constexpr std::size_t kKindsMax = 100;
@@ -101,13 +125,7 @@ Task<LinkResult<>> StateMirror::announce_losses(MirrorPass& pass) {
     name = printable_source_text(name);
     if (pass.is_dry) pass.report(LinkSeverity::note, "not-copied", name, fmt::format("A failover loses {}.", name));
   }
-  LinkChange change;
-  const std::string text = boost::json::serialize(to_link_json(names));
-  change.notes[kNotCopiedNote] = text;
-  const auto noted = pass.link.notes.find(kNotCopiedNote);
-  LinkResult<> done;
-  if (!pass.is_dry && (noted == pass.link.notes.end() ? !names.empty() : noted->second != text))
-    done = co_await pass.commit(std::move(change));
+  const auto done = co_await note_not_copied(pass, std::move(names));
   if (done) next_announcement_ = now + kPassesPerAnnouncement * pass.settings.refresh_interval;
   co_return done;
 }
