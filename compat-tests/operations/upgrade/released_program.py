@@ -1,4 +1,4 @@
-"""The program of the last release: the file that $MUIR_RELEASED names, or else a build of its commit in the test cache."""
+"""The program of a release, by default the last: the file that $MUIR_RELEASED names, or else a build of its commit in the test cache."""
 
 import os
 import pathlib
@@ -11,11 +11,11 @@ COMMIT = "fca230a8"
 BUILD_SECONDS_MAX = 4 * 3600
 
 
-def build(folder: pathlib.Path) -> None:
-    print(f"Building {COMMIT} once, in {folder}.  MUIR_RELEASED=PROGRAM uses a program that exists.", flush=True)
+def build(commit: str, folder: pathlib.Path) -> None:
+    print(f"Building {commit} once, in {folder}.  MUIR_RELEASED=PROGRAM uses a program that exists.", flush=True)
     source = folder / "source"
     source.mkdir()
-    step("git", "archive", "--output", folder / "source.tar", COMMIT, cwd=ROOT)
+    step("git", "archive", "--output", folder / "source.tar", commit, cwd=ROOT)
     step("tar", "-xf", folder / "source.tar", cwd=source)
     step("cmake", "--preset", "release", cwd=source)
     step("cmake", "--build", "--preset", "release", "--target", "muir", cwd=source, seconds=BUILD_SECONDS_MAX)
@@ -24,7 +24,7 @@ def build(folder: pathlib.Path) -> None:
     shutil.rmtree(source)
 
 
-def released_program() -> pathlib.Path:
+def released_program(commit: str = COMMIT) -> pathlib.Path:
     if given := os.environ.get("MUIR_RELEASED"):
         return pathlib.Path(given).resolve(strict=True)
-    return pathlib.Path(made_once(f"muir-{COMMIT}", [], build)) / "muir"
+    return pathlib.Path(made_once(f"muir-{commit}", [], lambda folder: build(commit, folder))) / "muir"
