@@ -8,9 +8,9 @@ import pathlib
 import tempfile
 import unittest
 
+from harness.released.released_features import LINK
+from harness.released.released_standby import Owner, ReleasedStandby, Site, expect
 from operations.upgrade.released_program import released_program
-from storage.disk.released.released_features import LINK
-from storage.disk.released.released_standby import Owner, ReleasedStandby, Site, expect
 
 COMMIT = "30b618bb"  # The last release whose standby copies neither protections nor usage.
 KEPT_DELETIONS = "deletions that can be undone"

@@ -11,8 +11,8 @@ from typing import Any
 
 from harness.broker_process import muir_program
 from harness.polling import last_result
+from harness.released.released_features import LINK, ReleasedFeatures
 from harness.tiering import EARLIEST, LATEST, value_at
-from storage.disk.released.released_features import LINK, ReleasedFeatures
 
 ARCHIVES = sorted((pathlib.Path(__file__).resolve().parent / "released" / "features").glob("*.tar.xz"))
 

@@ -13,9 +13,9 @@ from typing import Any
 from harness.broker_process import new_cluster_id
 from harness.commands import must_muir
 from harness.polling import eventually
+from harness.released.released_features import LINK
+from harness.released.released_standby import Owner, ReleasedStandby, Site, expect
 from harness.tiering import LATEST_TIERED, SEGMENT_RECORDS, objects_in
-from storage.disk.released.released_features import LINK
-from storage.disk.released.released_standby import Owner, ReleasedStandby, Site, expect
 
 ARCHIVES = sorted((pathlib.Path(__file__).resolve().parent / "released" / "standbys").glob("*.tar.xz"))
 DELETED_SEGMENTS = 2  # The deleted topic of each owner has one in the bucket.

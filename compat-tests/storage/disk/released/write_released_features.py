@@ -15,8 +15,8 @@ import tempfile
 from harness.broker_process import new_cluster_id
 from harness.disk.marked_records import TENANT
 from harness.polling import eventually
+from harness.released.released_features import LINK, NO_ROLL, ReleasedFeatures
 from harness.tiering import Transaction
-from storage.disk.released.released_features import LINK, NO_ROLL, ReleasedFeatures
 from storage.disk.released.write_released_cluster import HERE, HOST, without_owner
 
 LOCAL = {"remote.storage.enable": "false", "local.retention.bytes": "-2", "segment.bytes": "1048576"}

@@ -13,8 +13,8 @@ import sys
 import tarfile
 import tempfile
 
-from storage.disk.released.released_features import LINK
-from storage.disk.released.released_standby import Owner, ReleasedStandby
+from harness.released.released_features import LINK
+from harness.released.released_standby import Owner, ReleasedStandby
 from storage.disk.released.write_released_cluster import HERE, HOST, without_owner
 
 

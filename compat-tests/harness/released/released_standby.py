@@ -13,8 +13,8 @@ from harness.disk.marked_records import TENANT, key_settings, new_key
 from harness.free_ports import free_ports
 from harness.polling import eventually, last_result
 from harness.registry import ENABLED, Registry, avro_record
+from harness.released.released_features import LINK, NO_ROLL, SETTINGS
 from harness.tiering import EARLIEST, Topic
-from storage.disk.released.released_features import LINK, NO_ROLL, SETTINGS
 
 CENTURY_MS = 100 * 365 * 86_400_000
 KEPT_END, REMOVED_END = 2 * tiering.SEGMENT_RECORDS, tiering.SEGMENT_RECORDS
