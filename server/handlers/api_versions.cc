@@ -176,7 +176,6 @@ Task<Result<PendingResponse>> begin_any_version(RequestContext& ctx, ByteView bo
 
 Api api() {
   Api api = make_api<handle>(Listeners::all);
-  api.before_authentication = true;
   api.begin = begin_any_version;
   return api;
 }

@@ -36,10 +36,6 @@ Task<wire::SaslAuthenticateResponse> handle(RequestContext& ctx, const wire::Sas
   co_return response;
 }
 
-Api api() {
-  Api api = make_api<handle>(Listeners::all);
-  api.before_authentication = true;
-  return api;
-}
+Api api() { return make_api<handle>(Listeners::all); }
 
 }  // namespace muir::server::sasl_authenticate_handler

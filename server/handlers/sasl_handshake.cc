@@ -60,10 +60,6 @@ Task<wire::SaslHandshakeResponse> handle(RequestContext& ctx, const wire::SaslHa
   co_return response;
 }
 
-Api api() {
-  Api api = make_api<handle>(Listeners::all);
-  api.before_authentication = true;
-  return api;
-}
+Api api() { return make_api<handle>(Listeners::all); }
 
 }  // namespace muir::server::sasl_handshake_handler

@@ -42,8 +42,6 @@ using wire::ApiKey;
 // Records are only copied, so a message that has them is worth a hop to the thread pool at a larger size than others.
 constexpr std::size_t kSmallRecordsBytesMax = 4 << 20;
 
-bool is_fetch(ApiKey api) { return api == ApiKey::FETCH || api == ApiKey::SHARE_FETCH; }
-
 // Returns whether a Produce request has a response, by its first fields.  Versions 0 to 2 begin with acks.
 Result<bool> expects_response(ByteView body, std::int16_t version) {
   wire::Reader reader(body);
@@ -121,7 +119,7 @@ class ForwardedRequest {
   bool has_tenant() const { return names_.is_needed(); }
   bool is_produce() const { return ctx_.api_key == ApiKey::PRODUCE; }
   bool is_large_message(std::size_t bytes) const {
-    return bytes > (is_produce() || is_fetch(ctx_.api_key) ? kSmallRecordsBytesMax : kSmallBodyBytesMax);
+    return bytes > (is_produce() || fetches_records(ctx_.api_key) ? kSmallRecordsBytesMax : kSmallBodyBytesMax);
   }
   ByteView request_frame() const { return {body_.data() + body_.size() - ctx_.request_bytes, ctx_.request_bytes}; }
   std::int64_t fetch_limit() const;
@@ -181,7 +179,7 @@ Task<Result<>> ForwardedRequest::run(bool is_large, Work work) {
 
 // Returns the size to which the client's quota limits the response, or 0 if it does not.
 std::int64_t ForwardedRequest::fetch_limit() const {
-  if (!is_fetch(ctx_.api_key)) return 0;
+  if (!fetches_records(ctx_.api_key)) return 0;
   const std::int64_t bytes = fetch_bytes_max(ctx_);
   return bytes < std::numeric_limits<std::int32_t>::max() ? std::max<std::int64_t>(bytes, 1) : 0;
 }
@@ -400,7 +398,7 @@ Result<> ForwardedRequest::to_client() {
 // the fetch session, or acquired the records.
 Task<std::int32_t> ForwardedRequest::count_quotas() {
   if (is_produce()) return throttle_produce(ctx_, has_response_);
-  return is_fetch(ctx_.api_key) ? throttle_fetched(ctx_, received_.body.size()) : throttle_request(ctx_);
+  return fetches_records(ctx_.api_key) ? throttle_fetched(ctx_, received_.body.size()) : throttle_request(ctx_);
 }
 
 Result<> ForwardedRequest::set_throttle_time(std::int32_t throttle_time_ms) {

@@ -27,12 +27,6 @@ const RoutePtr& newest_route(const Services& services, const Session& session, c
   return route_to(gate.state().side, routes.find(session.listener_name)->second);
 }
 
-// A client that passes its credentials through is not known to the broker before these are done.
-bool is_part_of_login(wire::ApiKey api) {
-  using enum wire::ApiKey;
-  return api == API_VERSIONS || api == SASL_HANDSHAKE || api == SASL_AUTHENTICATE;
-}
-
 NodeError must_reconnect(std::string why) { return node_error(NodeErrc::unreachable, std::move(why)); }
 
 }  // namespace
@@ -298,6 +292,7 @@ Task<Result<UpstreamConnection*>> ProxiedClient::upstream(wire::ApiKey api) {
     ready = co_await dial_.log_in(*route, *connection_);
   }
   const bool is_unchecked = node_ == kNoNode ? !moves_seen_ : moves_seen_ != route_->cluster->moves();
+  // A client that passes its credentials through is not known to the broker before its login is done.
   if (ready && is_unchecked && !is_part_of_login(api)) ready = co_await check_broker();
   if (ready && unsent_versions_ && session_.is_authenticated) {
     const auto request = std::move(unsent_versions_);

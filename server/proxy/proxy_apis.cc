@@ -20,7 +20,7 @@ Api api_of(const wire::MessageTable& request) {
           .begin = begin_forwarding};
   if (api.key == API_VERSIONS) api.begin = begin_api_versions;
   if (api.key == SASL_HANDSHAKE || api.key == SASL_AUTHENTICATE) api.begin = begin_login;
-  api.before_authentication = api.begin != begin_forwarding;
+  api.before_authentication = is_part_of_login(api.key);
   return api;
 }
 

@@ -59,5 +59,11 @@ inline const ApiRow& api_row(wire::ApiKey api) {
 
 inline const ApiPermissions& permissions_of(wire::ApiKey api) { return api_row(api).permissions; }
 inline bool changes_metadata(wire::ApiKey api) { return api_row(api).effect >= RequestEffect::metadata_write; }
+inline bool fetches_records(wire::ApiKey api) { return api == wire::ApiKey::FETCH || api == wire::ApiKey::SHARE_FETCH; }
+
+inline bool is_part_of_login(wire::ApiKey api) {
+  return api == wire::ApiKey::API_VERSIONS || api == wire::ApiKey::SASL_HANDSHAKE ||
+         api == wire::ApiKey::SASL_AUTHENTICATE;
+}
 
 }  // namespace muir::server

@@ -73,6 +73,7 @@ Api make_api(Listeners listeners) {
           .version_min = Request::kVersions.min,
           .version_max = Request::kVersions.max,
           .listeners = listeners,
+          .before_authentication = is_part_of_login(Request::kApiKey),
           .begin = begin<kHandle, kCheck>};
 }
 

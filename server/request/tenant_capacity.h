@@ -32,8 +32,6 @@ inline bool needs_no_wait(const Session& session, wire::ApiKey api) {
 // the connection must be closed instead, or an empty text.
 Task<std::string_view> wait_for_capacity(RequestContext& ctx, ByteView body);
 
-inline bool fetches_records(wire::ApiKey api) { return api == wire::ApiKey::FETCH || api == wire::ApiKey::SHARE_FETCH; }
-
 // Counts a request that begins now, and chooses the account for its CPU time.
 inline void count_for_tenant(RequestContext& ctx) {
   ClientThrottle& throttle = *ctx.session().throttle;

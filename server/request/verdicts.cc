@@ -87,11 +87,6 @@ class NamedChecks final : public wire::EntityVisitor {
   std::vector<Check> checks_;
 };
 
-bool is_part_of_login(wire::ApiKey api) {
-  return api == wire::ApiKey::API_VERSIONS || api == wire::ApiKey::SASL_HANDSHAKE ||
-         api == wire::ApiKey::SASL_AUTHENTICATE;
-}
-
 Task<void> load_each_operation(Verdicts& verdicts, auth::Resource resource) {
   const std::int32_t supported = auth::supported_operations(resource.type);
   for (int bit = 0; supported >> bit != 0; ++bit) {

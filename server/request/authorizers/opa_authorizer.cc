@@ -188,7 +188,7 @@ class OpaVerdicts final : public Verdicts {
 };
 
 Task<std::shared_ptr<Verdicts>> OpaAuthorizer::begin(RequestContext& ctx) {
-  if (ctx.api_key != wire::ApiKey::FETCH && ctx.api_key != wire::ApiKey::SHARE_FETCH)
+  if (!fetches_records(ctx.api_key))
     co_return std::make_shared<OpaVerdicts>(*this, ctx, std::make_shared<FetchVerdicts>());
   std::shared_ptr<FetchVerdicts>& kept = ctx.session().fetch_verdicts;
   if (kept.use_count() != 1 || kept->expiry <= now()) {
