@@ -9,7 +9,7 @@
 #include <fmt/format.h>
 
 #include "server/errors/handler_errc.h"
-#include "server/proxy/access/request_access.h"
+#include "server/proxy/access/api_check.h"
 #include "server/proxy/access_calls.h"
 #include "server/proxy/address_rewrite.h"
 #include "server/proxy/any_field.h"
@@ -156,10 +156,10 @@ class ForwardedRequest {
 
   std::optional<wire::AnyMessage> request_;  // Nothing if the original bytes are sent.
   wire::ReplacedTexts replaced_;
-  std::size_t decoded_bytes_ = 0;  // The memory of the message that was decoded last.
-  std::optional<AccessCalls> calls_;
-  std::optional<RequestAccess> access_;  // Nothing if the client has no tenant, and the proxy no authorizer.
-  UpstreamConnection::DuePtr due_;       // Null if no response comes from the broker.
+  std::size_t decoded_bytes_ = 0;     // The memory of the message that was decoded last.
+  std::optional<AccessCalls> calls_;  // Nothing if the client has no tenant, and the proxy no authorizer.
+  std::unique_ptr<ApiCheck> access_;  // Null without calls_, and before the request is decoded.
+  UpstreamConnection::DuePtr due_;    // Null if no response comes from the broker.
 
   UpstreamResponse received_;
   RewrittenAddresses addresses_;
@@ -235,7 +235,7 @@ void ForwardedRequest::begin() {
   route_ = client_.route();
   if (route_->is_linked && RequestActivity::needs_response(ctx_.api_key)) activity_.emplace();
   if (!has_response_) client_.note_silent_write();
-  if (RequestAccess::is_needed(ctx_)) access_.emplace(ctx_, calls_.emplace(ctx_, client_));
+  if (ApiCheck::is_needed(ctx_)) calls_.emplace(ctx_, client_);
 }
 
 Error ForwardedRequest::relay_failed(const NodeError& why) {
@@ -307,11 +307,12 @@ Task<Result<>> ForwardedRequest::send() {
   if (!upstream) co_return upstream.error();
   OutgoingRequest outgoing{ctx_.api_key, ctx_.api_version, ctx_.correlation_id, has_response_, {}};
   wire::Writer writer;
-  if (access_ || is_relayed || fetch_limit() > 0) {
+  if (calls_ || is_relayed || fetch_limit() > 0) {
     auto prepared = co_await prepare_request();
     if (!prepared) co_return prepared;
+    if (calls_) access_ = ApiCheck::of(ctx_, *calls_, *request_);
     bool is_forwarded = true;
-    if (access_) is_forwarded = co_await access_->restrict(*request_);
+    if (access_) is_forwarded = co_await access_->restrict();
     if (!is_forwarded) co_return ok();
     if (is_relayed) upstream = co_await relay();
     if (!upstream) co_return upstream.error();
@@ -382,7 +383,7 @@ Task<Result<>> ForwardedRequest::receive() {
   if (!decoded) co_return malformed(decoded.error());
   received_.frame.lease.grow(static_cast<std::int64_t>(decoded_bytes_));
   if (addresses_.unlisted) report_unlisted(ctx_.session(), *addresses_.unlisted);
-  is_response_changed_ = addresses_.is_changed || access_.has_value();
+  is_response_changed_ = addresses_.is_changed || access_ != nullptr;
   if (access_) co_await access_->complete(*response_);
   co_return ok();
 }

@@ -1,6 +1,6 @@
 #include "server/proxy/proxy_apis.h"
 
-#include "server/proxy/access/request_access.h"
+#include "server/proxy/access/api_check.h"
 #include "server/proxy/forwarded_login.h"
 #include "server/proxy/forwarded_request.h"
 #include "server/proxy/forwarded_versions.h"
@@ -34,7 +34,7 @@ std::vector<Api> proxy_apis(ProxyClients clients) {
   }
   if (clients == ProxyClients::unchecked) return apis;
   const bool has_tenant = clients == ProxyClients::of_tenants;
-  std::erase_if(apis, [has_tenant](const Api& api) { return !RequestAccess::is_offered(api.key, has_tenant); });
+  std::erase_if(apis, [has_tenant](const Api& api) { return !ApiCheck::is_offered(api.key, has_tenant); });
   return apis;
 }
 

@@ -9,6 +9,8 @@
 #include "server/errors/api_error.h"
 #include "server/proxy/access/upstream_lookup.h"
 #include "server/request/large_request.h"
+#include "server/request/request_audit.h"
+#include "server/request/services.h"
 #include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/registry.h"
 
@@ -42,6 +44,16 @@ bool has_operations(const MessagePart& part, std::string_view field) {
 }
 
 }  // namespace
+
+bool ApiCheck::is_needed(RequestContext& ctx) {
+  if (fetches_records(ctx.api_key) && is_staff(ctx)) return true;  // The audit log needs the names of its topics.
+  return ctx.session().tenant != nullptr || ctx.services().authorizer.is_configured();
+}
+
+std::unique_ptr<ApiCheck> ApiCheck::of(RequestContext& ctx, AccessServices& services, AnyMessage& request) {
+  const CheckedRequest checked{ctx, services, api_rule(ctx.api_key), request};
+  return checked.rule.check != nullptr ? (*checked.rule.check)(checked) : make_check<ApiCheck>(checked);
+}
 
 Task<bool> ApiCheck::restrict() {
   ApiErrorView why = check_audience();

@@ -21,10 +21,23 @@ struct CheckedRequest {
   wire::AnyMessage& message;
 };
 
-// Checks one request and its response by the row of its API.  The APIs that need more have a subclass.
-// Owner: its RequestAccess.
+// Authorizes one request in a proxy.  The upstream cluster sees only the proxy's principal, so this class makes every
+// check that a broker would make, and returns the same errors (docs/features/proxy.md).  It checks the request and its
+// response by the row of its API.  The APIs that need more have a subclass.  All messages have stored names.
+// Owner: the request, on its connection's shard.
 class ApiCheck {
  public:
+  // Returns whether the client has a tenant, the proxy has an authorizer, or the request can read a tenant's records.
+  static bool is_needed(RequestContext& ctx);
+
+  // Returns whether the API is of use to a client whose requests are checked.  Every request of another API is refused.
+  static bool is_offered(wire::ApiKey api, bool has_tenant) {
+    return api_row(api).audience >= (has_tenant ? Audience::everybody : Audience::operators);
+  }
+
+  // Returns the check for the API of `request`.  The arguments outlive it.
+  static std::unique_ptr<ApiCheck> of(RequestContext& ctx, AccessServices& services, wire::AnyMessage& request);
+
   explicit ApiCheck(const CheckedRequest& checked)
       : ctx_(checked.ctx),
         services_(checked.services),
@@ -33,10 +46,17 @@ class ApiCheck {
         request_(checked.message) {}
   virtual ~ApiCheck() = default;
 
-  // See RequestAccess.
+  // Removes from the request what the client may not do.  Returns false if the request must not be forwarded.  It may
+  // wait for the upstream cluster.
   Task<bool> restrict();
-  wire::AnyMessage take_response() { return std::move(*response_); }
+
+  // Returns the whole response to a request that is not forwarded.  It contains no address of a broker.
+  wire::AnyMessage refusal() { return std::move(*response_); }
+
+  // Removes from the response what the client may not see, and adds the errors for what restrict() has removed.
   Task<void> complete(wire::AnyMessage& response);
+
+  // Returns whether restrict() has refused any part.  After a Produce with acks=0 the connection must then close.
   bool has_refused() const { return has_refused_; }
 
  protected:
@@ -117,5 +137,10 @@ class ApiCheck {
   std::optional<wire::AnyMessage> response_;  // Set if the request is not forwarded.
   bool has_refused_ = false;
 };
+
+template <class Check>
+std::unique_ptr<ApiCheck> make_check(const CheckedRequest& request) {
+  return std::make_unique<Check>(request);
+}
 
 }  // namespace muir::server

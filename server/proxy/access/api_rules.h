@@ -11,6 +11,7 @@ namespace muir::server {
 
 class ApiCheck;
 struct CheckedRequest;
+using CheckMaker = std::unique_ptr<ApiCheck> (*)(const CheckedRequest&);
 
 // The error message that Kafka sends when it denies a request of an API.
 enum class Wording : std::uint8_t {
@@ -32,7 +33,7 @@ struct ApiRule {
   Wording wording = Wording::none;
   DeniedOrder order = DeniedOrder::last;
   ErrorForm form{};
-  std::unique_ptr<ApiCheck> (*make_check)(const CheckedRequest&) = nullptr;  // For APIs that need more than this row.
+  const CheckMaker* check = nullptr;  // For APIs that need more than this row.
 };
 
 // Returns the defaults for an API that needs no rule.

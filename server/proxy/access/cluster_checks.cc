@@ -279,28 +279,11 @@ class AlterRulesCheck final : public ApiCheck {
 
 }  // namespace
 
-std::unique_ptr<ApiCheck> configs_check(const CheckedRequest& request) {
-  return std::make_unique<ConfigsCheck>(request);
-}
-
-std::unique_ptr<ApiCheck> list_config_resources_check(const CheckedRequest& request) {
-  return std::make_unique<ListConfigResourcesCheck>(request);
-}
-
-std::unique_ptr<ApiCheck> elect_leaders_check(const CheckedRequest& request) {
-  return std::make_unique<ElectLeadersCheck>(request);
-}
-
-std::unique_ptr<ApiCheck> alter_replica_log_dirs_check(const CheckedRequest& request) {
-  return std::make_unique<AlterReplicaLogDirsCheck>(request);
-}
-
-std::unique_ptr<ApiCheck> describe_rules_check(const CheckedRequest& request) {
-  return std::make_unique<DescribeRulesCheck>(request);
-}
-
-std::unique_ptr<ApiCheck> alter_rules_check(const CheckedRequest& request) {
-  return std::make_unique<AlterRulesCheck>(request);
-}
+const CheckMaker kConfigsCheck = make_check<ConfigsCheck>;
+const CheckMaker kListConfigResourcesCheck = make_check<ListConfigResourcesCheck>;
+const CheckMaker kElectLeadersCheck = make_check<ElectLeadersCheck>;
+const CheckMaker kAlterReplicaLogDirsCheck = make_check<AlterReplicaLogDirsCheck>;
+const CheckMaker kDescribeRulesCheck = make_check<DescribeRulesCheck>;
+const CheckMaker kAlterRulesCheck = make_check<AlterRulesCheck>;
 
 }  // namespace muir::server

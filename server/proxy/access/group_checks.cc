@@ -283,24 +283,10 @@ class GroupDescriptionCheck final : public ApiCheck {
 
 }  // namespace
 
-std::unique_ptr<ApiCheck> find_coordinator_check(const CheckedRequest& request) {
-  return std::make_unique<FindCoordinatorCheck>(request);
-}
-
-std::unique_ptr<ApiCheck> group_offsets_check(const CheckedRequest& request) {
-  return std::make_unique<GroupOffsetsCheck>(request);
-}
-
-std::unique_ptr<ApiCheck> subscription_check(const CheckedRequest& request) {
-  return std::make_unique<SubscriptionCheck>(request);
-}
-
-std::unique_ptr<ApiCheck> streams_heartbeat_check(const CheckedRequest& request) {
-  return std::make_unique<StreamsHeartbeatCheck>(request);
-}
-
-std::unique_ptr<ApiCheck> group_description_check(const CheckedRequest& request) {
-  return std::make_unique<GroupDescriptionCheck>(request);
-}
+const CheckMaker kFindCoordinatorCheck = make_check<FindCoordinatorCheck>;
+const CheckMaker kGroupOffsetsCheck = make_check<GroupOffsetsCheck>;
+const CheckMaker kSubscriptionCheck = make_check<SubscriptionCheck>;
+const CheckMaker kStreamsHeartbeatCheck = make_check<StreamsHeartbeatCheck>;
+const CheckMaker kGroupDescriptionCheck = make_check<GroupDescriptionCheck>;
 
 }  // namespace muir::server

@@ -253,12 +253,7 @@ class DescribeTopicPartitionsCheck final : public ApiCheck {
 
 }  // namespace
 
-std::unique_ptr<ApiCheck> metadata_check(const CheckedRequest& request) {
-  return std::make_unique<MetadataCheck>(request);
-}
-
-std::unique_ptr<ApiCheck> describe_topic_partitions_check(const CheckedRequest& request) {
-  return std::make_unique<DescribeTopicPartitionsCheck>(request);
-}
+const CheckMaker kMetadataCheck = make_check<MetadataCheck>;
+const CheckMaker kDescribeTopicPartitionsCheck = make_check<DescribeTopicPartitionsCheck>;
 
 }  // namespace muir::server

@@ -243,14 +243,8 @@ class ShareFetchCheck final : public SessionCheck {
 
 }  // namespace
 
-std::unique_ptr<ApiCheck> produce_check(const CheckedRequest& request) {
-  return std::make_unique<ProduceCheck>(request);
-}
-
-std::unique_ptr<ApiCheck> fetch_check(const CheckedRequest& request) { return std::make_unique<FetchCheck>(request); }
-
-std::unique_ptr<ApiCheck> share_fetch_check(const CheckedRequest& request) {
-  return std::make_unique<ShareFetchCheck>(request);
-}
+const CheckMaker kProduceCheck = make_check<ProduceCheck>;
+const CheckMaker kFetchCheck = make_check<FetchCheck>;
+const CheckMaker kShareFetchCheck = make_check<ShareFetchCheck>;
 
 }  // namespace muir::server

@@ -130,10 +130,7 @@ class DeleteTopicsCheck final : public ApiCheck {
 
 }  // namespace
 
-std::unique_ptr<ApiCheck> growth_check(const CheckedRequest& request) { return std::make_unique<GrowthCheck>(request); }
-
-std::unique_ptr<ApiCheck> delete_topics_check(const CheckedRequest& request) {
-  return std::make_unique<DeleteTopicsCheck>(request);
-}
+const CheckMaker kGrowthCheck = make_check<GrowthCheck>;
+const CheckMaker kDeleteTopicsCheck = make_check<DeleteTopicsCheck>;
 
 }  // namespace muir::server

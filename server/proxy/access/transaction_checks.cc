@@ -149,24 +149,10 @@ class TransactionListingCheck final : public ApiCheck {
 
 }  // namespace
 
-std::unique_ptr<ApiCheck> init_producer_id_check(const CheckedRequest& request) {
-  return std::make_unique<InitProducerIdCheck>(request);
-}
-
-std::unique_ptr<ApiCheck> add_partitions_to_txn_check(const CheckedRequest& request) {
-  return std::make_unique<AddPartitionsToTxnCheck>(request);
-}
-
-std::unique_ptr<ApiCheck> end_txn_check(const CheckedRequest& request) {
-  return std::make_unique<ProducerGrantCheck>(request);
-}
-
-std::unique_ptr<ApiCheck> txn_offset_commit_check(const CheckedRequest& request) {
-  return std::make_unique<TxnOffsetCommitCheck>(request);
-}
-
-std::unique_ptr<ApiCheck> transaction_listing_check(const CheckedRequest& request) {
-  return std::make_unique<TransactionListingCheck>(request);
-}
+const CheckMaker kInitProducerIdCheck = make_check<InitProducerIdCheck>;
+const CheckMaker kAddPartitionsToTxnCheck = make_check<AddPartitionsToTxnCheck>;
+const CheckMaker kEndTxnCheck = make_check<ProducerGrantCheck>;
+const CheckMaker kTxnOffsetCommitCheck = make_check<TxnOffsetCommitCheck>;
+const CheckMaker kTransactionListingCheck = make_check<TransactionListingCheck>;
 
 }  // namespace muir::server

@@ -1,6 +1,6 @@
 // Sends random requests of every API and version through the checks.  compat-tests/proxy/acl compares the responses
 // with those of a broker.
-#include "server/proxy/access/request_access.h"
+#include "server/proxy/access/api_check.h"
 
 #include <set>
 
@@ -65,8 +65,8 @@ bool names_a_resource(const MessagePart& part) {
   return part.topic_id() || (part.list().size() > 0 && names_a_resource(part.list()[0]));
 }
 
-struct RequestAccessTest : ::testing::Test {
-  RequestAccessTest() {
+struct ApiCheckTest : ::testing::Test {
+  ApiCheckTest() {
     set_logger_level(kRootLogger, LogLevel::kFatal);  // Each denial is logged.
     config.muir_decoded_request_max_bytes = 1 << 20;
   }
@@ -76,16 +76,16 @@ struct RequestAccessTest : ::testing::Test {
     RequestContext ctx(services, session);
     ctx.api_key = static_cast<wire::ApiKey>(request.table().api_key);
     ctx.api_version = version;
-    RequestAccess access(ctx, cluster);
-    const bool is_forwarded = co_await access.restrict(request);
+    const auto access = ApiCheck::of(ctx, cluster, request);
+    const bool is_forwarded = co_await access->restrict();
     AnyMessage response(*wire::find_response(ctx.api_key));
     wire::Writer writer;
     if (is_forwarded) {
       EXPECT_TRUE(wire::encode(request.table(), writer, version, request.get()));
       cluster.fill(response, version);
-      co_await access.complete(response);
+      co_await access->complete(response);
     } else {
-      response = access.refusal();
+      response = access->refusal();
     }
     EXPECT_TRUE(wire::encode(response.table(), writer, version, response.get()));
     co_return is_forwarded;
@@ -135,16 +135,16 @@ TEST(ApiRules, CoverEveryApiThatABrokerServes) {
     const bool is_of_brokers = (table->listeners & wire::kBrokerListener) != 0;
     const auto api = static_cast<wire::ApiKey>(table->api_key);
     EXPECT_TRUE(!is_of_brokers || api_row(api).api == api) << table->name;
-    EXPECT_TRUE(is_of_brokers || !RequestAccess::is_offered(api, false)) << table->name;
+    EXPECT_TRUE(is_of_brokers || !ApiCheck::is_offered(api, false)) << table->name;
   }
 }
 
-TEST_F(RequestAccessTest, ForwardsNoResourceOfAClientWithoutPermissions) {
+TEST_F(ApiCheckTest, ForwardsNoResourceOfAClientWithoutPermissions) {
   // Metadata is checked in its response.
   EXPECT_EQ(forwarded_apis(names_a_resource), (std::set{METADATA}));
 }
 
-TEST_F(RequestAccessTest, ForwardsEveryOfferedApiOfASuperUser) {
+TEST_F(ApiCheckTest, ForwardsEveryOfferedApiOfASuperUser) {
   session.become({"User", "admin"});
   std::set<wire::ApiKey> expected;
   for (const ApiRow& row : kApiRowsByKey)
@@ -156,7 +156,7 @@ TEST_F(RequestAccessTest, ForwardsEveryOfferedApiOfASuperUser) {
   EXPECT_EQ(forwarded_apis(always), expected);
 }
 
-TEST_F(RequestAccessTest, ForwardsNoApiOfOperatorsForATenant) {
+TEST_F(ApiCheckTest, ForwardsNoApiOfOperatorsForATenant) {
   const Tenant tenant({.settings = {.name = "acme", .secret = "0123456789abcdef", .limits = {.partitions = 100}},
                        .access = std::make_shared<MetadataImage>(),
                        .nodes = std::make_shared<NodeNumbers>(),
