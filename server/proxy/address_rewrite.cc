@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/proxy/any_field.h"
 #include "wire/codec/error_code.h"
 #include "wire/codec/visit_entities.h"
 #include "wire/schema/api_key.h"
@@ -22,6 +21,15 @@ bool has_host(const wire::StructTable& table, std::int16_t version) {
            if (!field.versions.contains(version)) return false;
            return field.kind == EntityKind::host || (field.structure != nullptr && has_host(*field.structure, version));
          });
+}
+
+// Returns the field `name` of a struct whose type is known only by its table, or null if `version` has no such field.
+// The field has the type T in every schema.
+template <class T>
+T* find_field(const wire::StructTable& table, std::int16_t version, void* object, std::string_view name) {
+  const auto field = std::ranges::find(table.fields, name, &wire::FieldTable::name);
+  if (field == table.fields.end() || !field->versions.contains(version)) return nullptr;
+  return reinterpret_cast<T*>(static_cast<std::byte*>(object) + field->offset);
 }
 
 // In every schema the id of a node comes before its host, and the port after it.

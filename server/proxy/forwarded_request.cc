@@ -12,7 +12,6 @@
 #include "server/proxy/access/api_check.h"
 #include "server/proxy/access_calls.h"
 #include "server/proxy/address_rewrite.h"
-#include "server/proxy/any_field.h"
 #include "server/proxy/client_hosts.h"
 #include "server/proxy/gated_request.h"
 #include "server/proxy/proxied_client.h"
@@ -209,8 +208,8 @@ Task<Result<>> ForwardedRequest::prepare_request() {
   };
   const auto translated = co_await run(is_large && !is_produce(), to_stored);
   if (const std::int64_t limit = fetch_limit(); limit > 0) {
-    auto* const max_bytes = find_field<std::int32_t>(*request.table().body, version_, request.get(), "max_bytes");
-    if (max_bytes != nullptr) *max_bytes = std::min(*max_bytes, static_cast<std::int32_t>(limit));
+    const MessagePart top(request, version_);
+    if (const auto max_bytes = top.number("max_bytes")) top.set_number("max_bytes", std::min(*max_bytes, limit));
   }
   co_return translated;
 }
@@ -260,7 +259,7 @@ Task<Result<UpstreamConnection*>> ForwardedRequest::relay() {
     const auto sent = co_await relay.produce(*request_->as<wire::ProduceRequest>(), version_);
     if (!sent) connected = sent.error();
   } else if (relay_target_of(ctx_.api_key, has_response_) == RelayTarget::group_coordinator) {
-    const auto group = *find_field<std::string_view>(*request_->table().body, version_, request_->get(), "group_id");
+    const auto group = *MessagePart(*request_, version_).text("group_id");
     connected = co_await relay.connect_to_coordinator(group);
   } else {
     connected = co_await relay.connect(kNoNode);
@@ -406,9 +405,10 @@ Result<> ForwardedRequest::set_throttle_time(std::int32_t throttle_time_ms) {
   if (!response_) {
     if (const auto decoded = decode_response(); !decoded) return decoded;
   }
-  auto* const field = find_field<std::int32_t>(*response_table_.body, version_, response_->get(), "throttle_time_ms");
-  if (field == nullptr || *field >= throttle_time_ms) return ok();
-  *field = throttle_time_ms;
+  const MessagePart top(*response_, version_);
+  const auto of_broker = top.number("throttle_time_ms");
+  if (!of_broker || *of_broker >= throttle_time_ms) return ok();
+  top.set_number("throttle_time_ms", throttle_time_ms);
   is_response_changed_ = true;
   return ok();
 }

@@ -4,7 +4,7 @@
 #include <tuple>
 
 #include "auth/sasl/scram_message.h"
-#include "server/proxy/any_field.h"
+#include "server/proxy/access/message_part.h"
 #include "wire/record/batch.h"
 #include "wire/schema/fetch_request.h"
 #include "wire/schema/fetch_response.h"
@@ -38,19 +38,12 @@ std::string used_name_of(const Topic& topic) {
 }
 
 // Schemas differ in whether these fields can be null.
-std::string text_field(wire::AnyMessage& message, std::int16_t version, std::string_view name) {
-  const wire::StructTable& table = *message.table().body;
-  const auto known = std::ranges::find(table.fields, name, &wire::FieldTable::name);
-  if (known == table.fields.end() || !known->versions.contains(version)) return {};
-  if (known->optional == nullptr)
-    return std::string(*find_field<std::string_view>(table, version, message.get(), name));
-  return std::string(find_field<std::optional<std::string_view>>(table, version, message.get(), name)->value_or(""));
+std::string text_field(const MessagePart& message, std::string_view name) {
+  return std::string(message.text(name).value_or(""));
 }
 
-template <class T>
-T number_field(wire::AnyMessage& message, std::int16_t version, std::string_view name, T otherwise) {
-  const T* const found = find_field<T>(*message.table().body, version, message.get(), name);
-  return found == nullptr ? otherwise : *found;
+std::int32_t timeout_field(const MessagePart& message, std::string_view name) {
+  return static_cast<std::int32_t>(message.number(name).value_or(0));
 }
 
 template <class Topics>
@@ -110,15 +103,15 @@ bool RequestActivity::needs_response(wire::ApiKey api) {
 }
 
 void RequestActivity::read_request(wire::AnyMessage& request, std::int16_t version) {
-  if (std::string id = text_field(request, version, "transactional_id"); !id.empty())
-    requested.push_back({UseKind::transactional_id, std::move(id), "", "",
-                         number_field(request, version, "transaction_timeout_ms", 0)});
-  if (std::string id = text_field(request, version, "group_id"); !id.empty()) {
-    requested.push_back({UseKind::group, std::move(id), "", text_field(request, version, "member_id"),
-                         number_field(request, version, "session_timeout_ms", 0)});
+  const MessagePart top(request, version);
+  if (std::string id = text_field(top, "transactional_id"); !id.empty())
+    requested.push_back(
+        {UseKind::transactional_id, std::move(id), "", "", timeout_field(top, "transaction_timeout_ms")});
+  if (std::string id = text_field(top, "group_id"); !id.empty()) {
+    requested.push_back(
+        {UseKind::group, std::move(id), "", text_field(top, "member_id"), timeout_field(top, "session_timeout_ms")});
   }
-  if (const auto id = number_field<std::int64_t>(request, version, "producer_id", -1); id >= 0)
-    producer_ids.push_back(id);
+  if (const auto id = top.number("producer_id").value_or(-1); id >= 0) producer_ids.push_back(id);
   const auto* const produce = request.as<wire::ProduceRequest>();
   if (produce == nullptr) return;
   for (const auto& topic : produce->topic_data) {
@@ -146,12 +139,13 @@ void RequestActivity::read_response(wire::AnyMessage& response, std::int16_t ver
   if (const auto* const committed = response.as<wire::OffsetCommitResponse>()) add_read_topics(committed->topics, uses);
   if (const auto* const committed = response.as<wire::TxnOffsetCommitResponse>())
     add_read_topics(committed->topics, uses);
-  const ErrorCode error = number_field(response, version, "error_code", ErrorCode::UNKNOWN_SERVER_ERROR);
+  const MessagePart top(response, version);
+  const ErrorCode error = top.has_error_code() ? top.error_code() : ErrorCode::UNKNOWN_SERVER_ERROR;
   if (uses.empty() && error != ErrorCode::NONE && error != ErrorCode::REBALANCE_IN_PROGRESS &&
       error != ErrorCode::MEMBER_ID_REQUIRED)
     return;
   for (ClientUse& use : requested) {
-    if (use.kind == UseKind::group && use.member.empty()) use.member = text_field(response, version, "member_id");
+    if (use.kind == UseKind::group && use.member.empty()) use.member = text_field(top, "member_id");
     if (!use.member.empty() && use.timeout_ms > 0)
       uses.push_back({use.kind, use.name, "", "", std::exchange(use.timeout_ms, 0)});
     uses.push_back(std::move(use));
