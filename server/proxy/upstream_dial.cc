@@ -16,10 +16,6 @@ namespace {
 constexpr std::int16_t kLoginVersionMax = 1;  // SaslAuthenticate has it since Kafka 2.2.
 constexpr std::int16_t kMetadataVersion = 4;  // Every broker since Kafka 0.11 has it.
 
-// The proxy logs in again after this part of the session's lifetime.
-constexpr int kRenewalPercent = 80;
-constexpr std::chrono::milliseconds kLifetimeMax = std::chrono::hours(24 * 365);
-
 class UpstreamLogin final : public LoginChannel {
  public:
   explicit UpstreamLogin(UpstreamConnection& connection) : connection_(connection) {}
@@ -55,13 +51,12 @@ void UpstreamDial::cancel() {
 Task<NodeResult<>> UpstreamDial::log_in(const Route& route, UpstreamConnection& connection) {
   next_login_ = Instant::max();
   if (!route.settings.login || passes_credentials_) co_return NodeResult<>();
-  const Instant began = services_.clock.now();
   UpstreamLogin channel(connection);
-  const auto lifetime = co_await server::log_in(channel, *route.settings.login, &services_.login_pool);
-  if (!lifetime && lifetime.error().code == NodeErrc::login_failed)  // The connection counts its own failures.
+  const auto renewal = co_await server::log_in(channel, *route.settings.login, &services_.login_pool);
+  if (!renewal && renewal.error().code == NodeErrc::login_failed)  // The connection counts its own failures.
     UpstreamMeter(route, connection.address()).count(UpstreamEvent::failed_logins);
-  if (!lifetime) co_return lifetime.error();
-  if (lifetime->count() > 0) next_login_ = began + std::min(*lifetime, kLifetimeMax) * kRenewalPercent / 100;
+  if (!renewal) co_return renewal.error();
+  next_login_ = *renewal;
   co_return NodeResult<>();
 }
 

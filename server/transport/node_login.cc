@@ -148,20 +148,21 @@ Task<NodeResult<>> log_in(NodeConnection& connection, const ClientLogin& login, 
                           std::chrono::milliseconds timeout) {
   // A command has no pool.  It does not try again, so it waits for as long as its user allows.
   if (login.tokens && pool == nullptr) co_await wait_for_first_token(*login.tokens, timeout - kFirstTokenWait);
-  const Instant began = Shard::current()->clock().now();
   NodeChannel channel(connection, timeout);
-  const auto lifetime = co_await log_in(channel, login, pool);
-  if (!lifetime) co_return lifetime.error();
-  const Instant renewal = began + std::min(*lifetime, kLifetimeMax) * kRenewalPercent / 100;
-  connection.set_next_login(lifetime->count() > 0 ? renewal : Instant::max());
+  const auto renewal = co_await log_in(channel, login, pool);
+  if (!renewal) co_return renewal.error();
+  connection.set_next_login(*renewal);
   co_return NodeResult<>();
 }
 
-Task<NodeResult<std::chrono::milliseconds>> log_in(LoginChannel& channel, const ClientLogin& login, Pool* pool) {
+Task<NodeResult<Instant>> log_in(LoginChannel& channel, const ClientLogin& login, Pool* pool) {
+  const Instant began = Shard::current()->clock().now();
   LoginExchange exchange(channel, pool);
   const auto done = co_await exchange.run(login);
   if (!done) co_return done.error();
-  co_return exchange.session_lifetime();
+  const std::chrono::milliseconds lifetime = std::min(exchange.session_lifetime(), kLifetimeMax);
+  if (lifetime.count() <= 0) co_return Instant::max();
+  co_return began + lifetime* kRenewalPercent / 100;
 }
 
 }  // namespace muir::server

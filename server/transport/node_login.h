@@ -26,8 +26,8 @@ class LoginChannel {
   ~LoginChannel() = default;
 };
 
-// The same on a channel, which may have logged in before (KIP-368).  Returns the lifetime of the session, or zero if it
-// has no limit.
-Task<NodeResult<std::chrono::milliseconds>> log_in(LoginChannel& channel, const ClientLogin& login, Pool* pool);
+// The same on a channel, which may have logged in before (KIP-368).  Returns when the session has to be renewed, or
+// Instant::max() if it has no limit.
+Task<NodeResult<Instant>> log_in(LoginChannel& channel, const ClientLogin& login, Pool* pool);
 
 }  // namespace muir::server
