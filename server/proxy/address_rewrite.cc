@@ -16,6 +16,8 @@ namespace {
 using wire::Entity;
 using wire::EntityKind;
 
+constexpr std::string_view kHiddenClientHost = "/0.0.0.0";
+
 bool has_host(const wire::StructTable& table, std::int16_t version) {
   return table.names_entities && std::ranges::any_of(table.fields, [version](const wire::FieldTable& field) {
            if (!field.versions.contains(version)) return false;
@@ -79,6 +81,18 @@ class AddressRewrite final : public wire::EntityVisitor {
   std::uint16_t port_ = 0;  // 0: the node has no address in the proxy.
 };
 
+class HideClientHosts final : public wire::EntityVisitor {
+ public:
+  // The endpoints of Kafka Streams have the same kind under another name.  They come from the tenant's own clients.
+  void text(const Entity& entity, std::string_view& value) override {
+    if (entity.kind == wire::EntityKind::client_host && entity.field->name == "client_host") value = kHiddenClientHost;
+  }
+  void uuid(const Entity&, Uuid&) override {}
+  void bytes(const Entity&, ByteView&) override {}
+  void number(const Entity&, std::int64_t&) override {}
+  void null(const Entity&) override {}
+};
+
 // Produce and Fetch are frequent, and have addresses only if a leader has changed (KIP-951).
 bool has_no_endpoints(const wire::MessageTable& table, const void* response) {
   if (&table == &wire::ProduceResponse::table()) {
@@ -104,6 +118,13 @@ RewrittenAddresses rewrite_addresses(const wire::MessageTable& table, std::int16
   AddressRewrite rewrite(version, addresses, is_of_controllers ? nullptr : &cluster);
   wire::visit_entities(table, version, response, rewrite);
   return std::move(rewrite.outcome);
+}
+
+void hide_client_hosts(const wire::MessageTable& table, std::int16_t version, void* response) {
+  const auto api = static_cast<wire::ApiKey>(table.api_key);
+  if (api == wire::ApiKey::PRODUCE || api == wire::ApiKey::FETCH) return;  // They are frequent, and have none.
+  HideClientHosts visitor;
+  wire::visit_entities(table, version, response, visitor);
 }
 
 }  // namespace muir::server

@@ -27,4 +27,8 @@ struct RewrittenAddresses {
 RewrittenAddresses rewrite_addresses(const wire::MessageTable& table, std::int16_t version, void* response,
                                      const BrokerAddresses& addresses, RemoteCluster& cluster);
 
+// Replaces the host of each member of a group in a response.  It is the address of the proxy in the cluster's network,
+// which a tenant must not see.
+void hide_client_hosts(const wire::MessageTable& table, std::int16_t version, void* response);
+
 }  // namespace muir::server

@@ -10,9 +10,7 @@
 
 #include "server/errors/handler_errc.h"
 #include "server/proxy/access/api_check.h"
-#include "server/proxy/access_calls.h"
 #include "server/proxy/address_rewrite.h"
-#include "server/proxy/client_hosts.h"
 #include "server/proxy/gated_request.h"
 #include "server/proxy/proxied_client.h"
 #include "server/request/large_request.h"
@@ -26,6 +24,7 @@
 #include "server/tenancy/tenant/unknown_tags.h"
 #include "server/transport/request_frame.h"
 #include "wire/codec/any_message.h"
+#include "wire/codec/interpreter.h"
 #include "wire/codec/reader.h"
 #include "wire/codec/valid_text.h"
 #include "wire/codec/version_codec.h"
@@ -86,6 +85,39 @@ void report_unlisted(const Session& session, NodeId node) {
   log_error("Left a broker out of a response: add its id to muir.proxy.node.ids", field("node", node.value),
             field("listener", session.listener_name), field("not_logged_before", limiter.left_out()));
 }
+
+// Sends the requests that the authorization of one client request needs, and keeps their responses.
+// Owner: that request.
+class AccessCalls final : public AccessServices {
+ public:
+  // The client has a connection.  Both arguments outlive this object.
+  AccessCalls(RequestContext& ctx, ProxiedClient& client) : ctx_(ctx), client_(client), route_(client.route()) {}
+
+  Task<Result<>> call(NodeId node, std::int16_t version, const wire::AnyMessage& request,
+                      wire::AnyMessage& response) override {
+    const auto encode = [&request, version](wire::Writer& writer) {
+      return wire::encode(request.table(), writer, version, request.get());
+    };
+    auto received =
+        co_await client_.exchange(node, static_cast<wire::ApiKey>(request.table().api_key), version, encode);
+    if (!received) co_return received.error();
+    wire::Reader reader(received->body, ctx_.decoded_bytes_max());
+    const auto decoded = wire::decode(response.table(), reader, version, response.get());
+    // The response counts as a part of the request from now on.  Otherwise the next response could wait for its memory.
+    ctx_.decoded(received->frame.bytes.size() + reader.memory_taken());
+    responses_.push_back(std::move(received->frame.memory));
+    co_return decoded;
+  }
+
+  ClusterMemory& cluster_memory() override { return *route_->memory; }
+  WithheldPartitions& withheld_partitions() override { return client_.withheld_partitions(); }
+
+ private:
+  RequestContext& ctx_;
+  ProxiedClient& client_;
+  const RoutePtr route_;
+  std::vector<BufferRef> responses_;
+};
 
 // One request on its way to the broker, and its response on the way back.  The context outlives it.
 class ForwardedRequest {

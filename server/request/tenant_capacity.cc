@@ -2,10 +2,14 @@
 
 #include <algorithm>
 
+#include "server/request/large_request.h"
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
 #include "server/tenancy/quota/client_quota_manager.h"
 #include "server/tenancy/tenant/tenant_session.h"
+#include "wire/codec/reader.h"
+#include "wire/schema/alter_user_scram_credentials_request.h"
+#include "wire/schema/registry.h"
 
 namespace muir::server {
 namespace {
@@ -61,6 +65,45 @@ Task<std::string_view> wait_for_cpu(RequestContext& ctx, TenantShare& share) {
   if (why.empty()) limit.give_back(estimate);
   co_return why;
 }
+
+// This request has two arrays.  One that is too large to be decoded on a shard counts only by its size.
+std::int64_t credentials_in(std::int16_t version, ByteView body) {
+  if (body.size() > kSmallBodyBytesMax) return 0;
+  wire::Reader reader(body);
+  wire::AlterUserScramCredentialsRequest request;
+  if (!wire::decode(reader, version, request)) return 0;
+  return std::ssize(request.deletions) + std::ssize(request.upsertions);
+}
+
+// Every version of the other requests begins with the array of its entries.
+std::int64_t entries_in(wire::ApiKey api, std::int16_t version, ByteView body) {
+  if (api == wire::ApiKey::ALTER_USER_SCRAM_CREDENTIALS) return credentials_in(version, body);
+  constexpr std::int16_t kFlexibleHeader = 2;
+  const auto header_version = wire::request_header_version(api, version);
+  const bool is_flexible = header_version && *header_version == kFlexibleHeader;
+  return wire::Reader(body).read_count(is_flexible, 1, 1);
+}
+
+// The cost of a metadata change against a tenant's limits.  It is known before the handler runs, so it is the same in a
+// proxy, and in a broker whose controller is in another process.
+struct ChangeCost {
+  // A request counts at least once for so many bytes, so that the limits also bound the growth of the logs.
+  static constexpr std::int64_t kBytesPerChange = 256;
+  // No request can change more: this limits the records of one operation of a controller, and the ACLs of a tenant.
+  static constexpr std::int64_t kEntriesMax = 10'000;
+
+  static ChangeCost of(wire::ApiKey api, std::int16_t version, ByteView body) {
+    ChangeCost cost;
+    cost.entries = std::clamp<std::int64_t>(entries_in(api, version, body), 1, kEntriesMax);
+    cost.mutations = api_row(api).effect == RequestEffect::topic_mutation ? cost.entries : 0;
+    cost.changes = std::max<std::int64_t>(cost.entries, std::ssize(body) / kBytesPerChange) - cost.mutations;
+    return cost;
+  }
+
+  std::int64_t entries = 0;    // The topics, ACLs, filters, resources, credentials or quota entities; at least 1.
+  std::int64_t mutations = 0;  // For max.topic.mutations.per.second.
+  std::int64_t changes = 0;    // For max.changes.per.second.
+};
 
 Task<std::string_view> wait_for_changes(RequestContext& ctx, TenantShare& share, ByteView body) {
   const ChangeCost cost = ChangeCost::of(ctx.api_key, ctx.api_version, body);

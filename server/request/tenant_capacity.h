@@ -4,7 +4,6 @@
 #include <string_view>
 
 #include "server/request/request_context.h"
-#include "server/request/tenant_changes.h"
 #include "server/tenancy/quota/client_throttle.h"
 #include "server/tenancy/quota/tenant_scheduler.h"
 #include "wire/base/task.h"

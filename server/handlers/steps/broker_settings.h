@@ -14,6 +14,10 @@ namespace muir::server {
 // in `wanted`, for check_tls().
 BrokerCheck check_broker_settings(RequestContext& ctx, bool replaces, std::optional<BrokerConfig>& wanted);
 
+// Returns why this node cannot use the key and trust stores of `wanted`, or nothing if it can.  Reads the key
+// stores that have changed, on the thread pool.
+Task<std::optional<ApiError>> check_tls(RequestContext& ctx, BrokerConfig wanted);
+
 // Screens the whole request, and yields to the event loop between steps (ADR 102).
 template <class Request>
 Task<Screened<Request>> screen(RequestContext& ctx, Screening<Request>& screening) {

@@ -2,7 +2,6 @@
 
 #include "server/handlers/steps/broker_settings.h"
 #include "server/handlers/steps/forward.h"
-#include "server/handlers/steps/tls_settings_check.h"
 #include "server/kraft/controller/configs/alter_configs_screening.h"
 #include "server/request/large_request.h"
 

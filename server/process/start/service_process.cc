@@ -2,13 +2,16 @@
 
 #include <algorithm>
 #include <system_error>
+#include <vector>
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <malloc.h>
 #include <pthread.h>
 #include <sys/resource.h>
 
+#include "server/config/machine/control_group.h"
 #include "server/process/start/configuration_file.h"
-#include "server/process/start/thread_limits.h"
 #include "server/runtime/cpu_account.h"
 #include "server/runtime/log.h"
 #include "server/runtime/service_manager.h"
@@ -21,6 +24,23 @@ void raise_limit(decltype(RLIMIT_NOFILE) resource) {
   if (::getrlimit(resource, &limit) != 0) return;
   limit.rlim_cur = limit.rlim_max;
   ::setrlimit(resource, &limit);
+}
+
+// Returns the error message for a thread that the system refused to create: the limits that may be the cause, and how
+// to raise them.
+std::string too_few_threads() {
+  std::vector<std::string> limits;
+  rlimit of_user{};
+  if (::getrlimit(RLIMIT_NPROC, &of_user) == 0 && of_user.rlim_cur != RLIM_INFINITY)
+    limits.push_back(fmt::format("{} for all processes of this user (ulimit -u)", of_user.rlim_cur));
+  if (const auto of_group = least_in_groups("", "pids", "pids.max", "pids.max"))
+    limits.push_back(fmt::format("{} for the control group (pids.max)", *of_group));
+  if (const auto of_system = number_in("/proc/sys/kernel/threads-max"))
+    limits.push_back(fmt::format("{} for the system (kernel.threads-max)", *of_system));
+  return fmt::format(
+      "Cannot start a thread: the limits on threads are {}.  Raise the one that is reached: LimitNPROC= or TasksMax= "
+      "of systemd, --pids-limit of Docker, ulimit -u of the shell; or lower muir.shards",
+      fmt::join(limits, ", "));
 }
 
 }  // namespace

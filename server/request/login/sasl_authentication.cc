@@ -1,5 +1,6 @@
 #include "server/request/login/sasl_authentication.h"
 
+#include <algorithm>
 #include <functional>
 #include <utility>
 
@@ -10,10 +11,10 @@
 #include "auth/sasl/plain_exchange.h"
 #include "auth/sasl/scram_exchange.h"
 #include "server/config/keys/old_settings.h"
+#include "server/config/listeners/sasl_plain_verifier.h"
 #include "server/metadata/publishing/metadata_cache.h"
 #include "server/request/client_proof.h"
 #include "server/request/login/issuer_keys.h"
-#include "server/request/login/plain_verification.h"
 #include "server/request/login/sasl_session.h"
 #include "server/request/login/scram_lookup.h"
 #include "server/request/login/strimzi/strimzi_login.h"
@@ -25,6 +26,7 @@
 #include "server/runtime/log.h"
 #include "server/runtime/metrics/shard_metrics.h"
 #include "server/runtime/pool.h"
+#include "server/runtime/shard.h"
 #include "server/tenancy/audit/audit_log.h"
 #include "server/tenancy/tenant/tenant_cache.h"
 #include "server/tenancy/tenant/tenant_session.h"
@@ -108,6 +110,29 @@ Task<SaslOutcome> refuse(Services& services, Session& session, std::string user,
                          message == kTooManyLogins || is_temporary_refusal(message);
   outcome.message = std::move(message);
   co_return outcome;
+}
+
+// Asks the verifier of the session's listener, which must have one.  The verdict is `unavailable` if the verifier takes
+// longer than its time limit, or if the connection is closed meanwhile.  Runs on the connection's shard.
+// This polls, so that a thread that returns from the verifier after hours needs neither the session nor the shard.
+Task<auth::PasswordVerdict> verify_password(const Session& session, auth::UserPassword login) {
+  constexpr std::chrono::milliseconds kPollIntervalMin{1}, kPollIntervalMax{50};
+  using Verdict = auth::PasswordVerdict;
+  PlainVerifier& verifier = *session.sasl->config().plain_verifier;
+  if (!auth::is_safe_user_name(login.user) || !re2::RE2::FullMatch(login.user, verifier.users))
+    co_return Verdict{Verdict::Kind::refused,
+                      "the user name is not allowed: see muir.sasl.plain.verifier.user.pattern"};
+  const Clock& clock = Shard::current()->clock();
+  const Instant began = clock.now();
+  const auth::PasswordChecks::Check check(verifier.checks, std::move(login));
+  for (;;) {
+    if (auto verdict = check.verdict()) co_return std::move(*verdict);
+    if (session.is_closed) co_return Verdict{Verdict::Kind::unavailable, "the connection was closed during the check"};
+    const Instant::duration waited = clock.now() - began;
+    if (waited >= verifier.timeout)
+      co_return Verdict{Verdict::Kind::unavailable, "no response within muir.sasl.plain.verifier.timeout.ms"};
+    co_await sleep_until(clock.now() + std::clamp<Instant::duration>(waited / 4, kPollIntervalMin, kPollIntervalMax));
+  }
 }
 
 // Evaluates a message of PLAIN on a listener that has a verifier.  The users of the JAAS configuration, such as the
