@@ -54,12 +54,6 @@ Response refuse(const wire::DescribeQuorumRequest& request, ErrorCode error) {
 
 Task<QuorumDescription> describe(MetadataQuorum& quorum) { co_return quorum.describe(); }
 
-Task<Response> refuse_all() {
-  Response response;
-  response.error_code = ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
-  co_return response;
-}
-
 // As the leader of the quorum.
 Task<Response> describe(RequestContext& ctx, const wire::DescribeQuorumRequest& request) {
   if (!asks_for_metadata(request)) co_return refuse(request, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
@@ -95,9 +89,9 @@ Task<Response> describe(RequestContext& ctx, const wire::DescribeQuorumRequest& 
 // DescribeQuorum (API key 55): returns the leader, voters and observers of the metadata log (KIP-595, KIP-836).
 // Versions 0-2.  The leader of the quorum responds.
 Task<Response> handle(RequestContext& ctx, const wire::DescribeQuorumRequest& request) {
-  if (ctx.may_access_cluster())
-    return ask_quorum_leader<Response>(ctx, request, [&ctx, &request] { return describe(ctx, request); });
-  return refuse_all();
+  if (!ctx.may_access_cluster()) co_return Response{.error_code = ErrorCode::CLUSTER_AUTHORIZATION_FAILED};
+  const auto here = [&ctx, &request] { return describe(ctx, request); };
+  co_return co_await ask_quorum_leader<Response>(ctx, request, here);
 }
 
 Api api() { return make_api<handle>(Listeners::all); }

@@ -1,27 +1,14 @@
-#include "server/errors/to_wire.h"
 #include "server/handlers/steps/forward.h"
-#include "server/request/login/token_requests.h"
 #include "server/request/serve.h"
 #include "wire/schema/renew_delegation_token_request.h"
 #include "wire/schema/renew_delegation_token_response.h"
 
 namespace muir::server::renew_delegation_token_handler {
-namespace {
-
-using wire::ErrorCode;
-using Request = wire::RenewDelegationTokenRequest;
-using Response = wire::RenewDelegationTokenResponse;
-
-}  // namespace
 
 // RenewDelegationToken (API key 39): changes the time at which a token expires (KIP-48).  Versions 1-2.  Forwarded to
 // the controller.
-Task<Response> handle(RequestContext& ctx, const Request& request) {
-  if (!may_ask_for_tokens(ctx.session()))
-    co_return token_time_refusal<Response>(ErrorCode::DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
-  auto response = co_await forward(ctx, request);
-  if (!response) co_return token_time_refusal<Response>(to_wire(response.error()));
-  co_return std::move(*response);
+Task<wire::RenewDelegationTokenResponse> handle(RequestContext& ctx, const wire::RenewDelegationTokenRequest& request) {
+  return forward_token_expiry(ctx, request);
 }
 
 Api api() { return make_api<handle>(Listeners::all); }

@@ -10,6 +10,7 @@
 #include "server/kraft/channel/controller_channel.h"
 #include "server/metadata/publishing/metadata_cache.h"
 #include "server/metadata/publishing/metadata_publisher.h"
+#include "server/request/login/token_requests.h"
 #include "server/request/request_context.h"
 #include "server/request/request_mutations.h"
 #include "server/request/services.h"
@@ -63,6 +64,18 @@ Task<Result<ControllerResponse<Request>>> forward(RequestContext& ctx, const Req
       co_await forward(ctx, ControllerMessages(request, response), unknown_hosts, mutations, timeout);
   if (!forwarded) co_return forwarded.error();
   co_return std::move(response);
+}
+
+// Forwards RenewDelegationToken or ExpireDelegationToken, whose normal response is the expiry time of the token.
+template <class Request>
+Task<ControllerResponse<Request>> forward_token_expiry(RequestContext& ctx, const Request& request) {
+  ControllerResponse<Request> refusal{.error_code = wire::ErrorCode::DELEGATION_TOKEN_REQUEST_NOT_ALLOWED,
+                                      .expiry_timestamp_ms = kNoTokenTime};
+  if (!may_ask_for_tokens(ctx.session())) co_return refusal;
+  auto response = co_await forward(ctx, request);
+  if (response) co_return std::move(*response);
+  refusal.error_code = to_wire(response.error());
+  co_return refusal;
 }
 
 // Forwards a request if the client may alter the cluster.  For responses with one error code and message.

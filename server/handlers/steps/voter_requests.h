@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "server/config/files/config_text.h"
+#include "server/handlers/steps/cluster_requests.h"
 #include "server/kraft/channel/node_services.h"
 #include "server/kraft/quorum/voter_changes.h"
 #include "server/request/request_context.h"
@@ -27,19 +28,10 @@ inline VoterRules voter_rules(const BrokerConfig& config) {
   return {names.empty() ? "" : names.front(), config.controller_quorum_request_timeout_ms};
 }
 
-// Returns the response to a client that may not change the voters.
-template <class Response>
-Task<Response> refuse_voter_change() {
-  Response response;
-  response.error_code = wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
-  response.error_message = "Cluster authorization failed.";
-  co_return response;
-}
-
 // Serves a client's request as the leader of the quorum.  `change` is called with the quorum, on its shard, and returns
 // a Task<VoterChange>.
 template <class Response, class Request, class Change>
-Task<Response> change_voters(RequestContext& ctx, const Request& request, const Change& change) {
+Task<Response> change_voters_as_leader(RequestContext& ctx, const Request& request, const Change& change) {
   Services& services = ctx.services();
   Response response;
   response.error_message.reset();
@@ -53,6 +45,16 @@ Task<Response> change_voters(RequestContext& ctx, const Request& request, const 
   response.error_code = changed.error;
   if (!changed.message.empty()) response.error_message = ctx.keep(std::move(changed.message));
   co_return response;
+}
+
+// Authorizes the request, and passes it on if the leader is another node.
+template <class Response, class Request, class Change>
+Task<Response> change_voters(RequestContext& ctx, const Request& request, Change change) {
+  if (!ctx.may_access_cluster())
+    co_return Response{.error_code = wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED,
+                       .error_message = "Cluster authorization failed."};
+  const auto here = [&] { return change_voters_as_leader<Response>(ctx, request, change); };
+  co_return co_await ask_quorum_leader<Response>(ctx, request, here);
 }
 
 }  // namespace muir::server

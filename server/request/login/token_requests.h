@@ -27,14 +27,4 @@ inline constexpr std::int16_t kSaysRequester = 3;
 // The value of time fields in an error response.
 inline constexpr std::int64_t kNoTokenTime = -1;
 
-// Returns an error response for RenewDelegationToken or ExpireDelegationToken, whose normal response is the expiry time
-// of the token.
-template <class Response>
-Response token_time_refusal(wire::ErrorCode error) {
-  Response response;
-  response.error_code = error;
-  response.expiry_timestamp_ms = kNoTokenTime;
-  return response;
-}
-
 }  // namespace muir::server
