@@ -79,7 +79,7 @@ bool may_describe(const RequestContext& ctx, const Response::Assignment& assignm
   });
 }
 
-Task<Described> describe(RequestContext& ctx, std::string_view id, bool with_operations) {
+Task<Described> describe(RequestContext& ctx, std::string_view id) {
   if (id.empty()) co_return refuse(id, ErrorCode::INVALID_GROUP_ID);
   auto query = [id](const GroupMachine& machine) { return snapshot_of(machine, id); };
   const MetadataImagePtr image = ctx.services().metadata.image();
@@ -105,8 +105,6 @@ Task<Described> describe(RequestContext& ctx, std::string_view id, bool with_ope
     }
   }
   ctx.keep_alive(snapshot);
-  if (with_operations) co_await load_all_verdicts(ctx, auth::ResourceType::GROUP, id);
-  if (with_operations) group.authorized_operations = ctx.authorized_operations({auth::ResourceType::GROUP, id});
   co_return group;
 }
 
@@ -115,16 +113,9 @@ Task<Described> describe(RequestContext& ctx, std::string_view id, bool with_ope
 // ConsumerGroupDescribe (API key 69): returns the epochs, members and assignments of consumer groups (KIP-848).
 // Versions 0-1; the protocol of each member since 1.
 Task<Response> handle(RequestContext& ctx, const wire::ConsumerGroupDescribeRequest& request) {
-  Response response;
-  const bool is_enabled = consumer::is_enabled(ctx.services().config, ctx.image());
-  const auto authorized = co_await authorize_groups(ctx, request.group_ids, is_enabled, response.groups);
-  constexpr std::size_t kDescriptionMicroseconds = 4;
-  const auto describe_one = [&](std::string_view id) {
-    return describe(ctx, id, request.include_authorized_operations);
-  };
-  const auto leave_out = [](std::string_view id) { return refuse(id, ErrorCode::INVALID_REQUEST, kResponseIsFull); };
-  co_await describe_each(ctx, authorized, response, response.groups, kDescriptionMicroseconds, describe_one, leave_out);
-  co_return response;
+  const GroupDescribing api{.is_enabled = consumer::is_enabled(ctx.services().config, ctx.image()),
+                            .full_message = kResponseIsFull};
+  return describe_groups<Response>(ctx, request, request.group_ids, api, describe);
 }
 
 Api api() { return make_api<handle>(Listeners::broker); }

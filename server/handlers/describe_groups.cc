@@ -4,7 +4,6 @@
 #include "server/request/response_list.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
-#include "server/request/verdicts.h"
 #include "wire/schema/describe_groups_request.h"
 #include "wire/schema/describe_groups_response.h"
 
@@ -42,9 +41,8 @@ void fill_missing(RequestContext& ctx, StoredGroupView id, bool has_other_type, 
       ctx.keep("Group " + std::string(id.id) + (has_other_type ? " is not a classic group." : " not found."));
 }
 
-Described refuse(std::string_view group_id, ErrorCode error) { return {.error_code = error, .group_id = group_id}; }
-
-Task<Described> describe(RequestContext& ctx, StoredGroupView id, bool with_operations) {
+Task<Described> describe(RequestContext& ctx, std::string_view group_id) {
+  const StoredGroupView id(group_id);
   Described group;
   group.group_id = id.id;
   bool has_other_type = false;
@@ -61,10 +59,6 @@ Task<Described> describe(RequestContext& ctx, StoredGroupView id, bool with_oper
   } else {
     fill_missing(ctx, id, has_other_type, group);
   }
-  if (with_operations && group.error_code == ErrorCode::NONE) {
-    co_await load_all_verdicts(ctx, auth::ResourceType::GROUP, id.id);
-    group.authorized_operations = ctx.authorized_operations({auth::ResourceType::GROUP, id.id});
-  }
   co_return group;
 }
 
@@ -72,15 +66,7 @@ Task<Described> describe(RequestContext& ctx, StoredGroupView id, bool with_oper
 
 // DescribeGroups (API key 15): returns the state, members and assignments of classic groups.  Versions 0-6.
 Task<wire::DescribeGroupsResponse> handle(RequestContext& ctx, const wire::DescribeGroupsRequest& request) {
-  wire::DescribeGroupsResponse response;
-  const auto authorized = co_await authorize_groups(ctx, request.groups, true, response.groups);
-  constexpr std::size_t kDescriptionMicroseconds = 4;
-  const auto describe_one = [&](std::string_view id) {
-    return describe(ctx, StoredGroupView(id), request.include_authorized_operations);
-  };
-  const auto leave_out = [](std::string_view id) { return refuse(id, ErrorCode::INVALID_REQUEST); };
-  co_await describe_each(ctx, authorized, response, response.groups, kDescriptionMicroseconds, describe_one, leave_out);
-  co_return response;
+  return describe_groups<wire::DescribeGroupsResponse>(ctx, request, request.groups, GroupDescribing(), describe);
 }
 
 Api api() { return make_api<handle>(Listeners::broker); }

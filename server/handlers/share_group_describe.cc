@@ -41,7 +41,7 @@ bool add_member(RequestContext& ctx, std::string_view id, const ShareMember& mem
   return true;
 }
 
-Task<Described> describe(RequestContext& ctx, std::string_view group_id, bool with_operations) {
+Task<Described> describe(RequestContext& ctx, std::string_view group_id) {
   if (group_id.empty()) co_return refuse(group_id, ErrorCode::INVALID_GROUP_ID);
   const auto found = std::make_shared<ShareGroupDescription>();
   *found = co_await ctx.services().get<BrokerServices>().shares.groups->describe(group_id);
@@ -65,8 +65,6 @@ Task<Described> describe(RequestContext& ctx, std::string_view group_id, bool wi
                        "The group has described topic(s) that the client is not authorized to describe.");
     }
   }
-  if (with_operations) co_await load_all_verdicts(ctx, auth::ResourceType::GROUP, group_id);
-  if (with_operations) group.authorized_operations = ctx.authorized_operations({auth::ResourceType::GROUP, group_id});
   co_return group;
 }
 
@@ -74,16 +72,8 @@ Task<Described> describe(RequestContext& ctx, std::string_view group_id, bool wi
 
 // ShareGroupDescribe (API key 77): returns the epochs, members and assignments of share groups (KIP-932).  Version 1.
 Task<Response> handle(RequestContext& ctx, const wire::ShareGroupDescribeRequest& request) {
-  Response response;
-  const auto authorized =
-      co_await authorize_groups(ctx, request.group_ids, has_share_groups(ctx.image()), response.groups);
-  constexpr std::size_t kDescriptionMicroseconds = 4;
-  const auto describe_one = [&](std::string_view id) {
-    return describe(ctx, id, request.include_authorized_operations);
-  };
-  const auto leave_out = [](std::string_view id) { return refuse(id, ErrorCode::INVALID_REQUEST, kResponseIsFull); };
-  co_await describe_each(ctx, authorized, response, response.groups, kDescriptionMicroseconds, describe_one, leave_out);
-  co_return response;
+  const GroupDescribing api{.is_enabled = has_share_groups(ctx.image()), .full_message = kResponseIsFull};
+  return describe_groups<Response>(ctx, request, request.group_ids, api, describe);
 }
 
 Api api() { return make_api<handle>(Listeners::broker); }

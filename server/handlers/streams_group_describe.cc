@@ -6,6 +6,7 @@
 #include "server/metadata/publishing/metadata_cache.h"
 #include "server/request/response_list.h"
 #include "server/request/serve.h"
+#include "server/request/topology_topics.h"
 #include "server/request/verdicts.h"
 #include "wire/schema/streams_group_describe_request.h"
 #include "wire/schema/streams_group_describe_response.h"
@@ -22,27 +23,6 @@ DescribedGroup refuse(std::string_view group_id, ErrorCode error) {
   return {.error_code = error, .group_id = group_id};
 }
 
-Task<void> load_topology_verdicts(RequestContext& ctx, const Response::Topology& topology) {
-  const auto load = [&ctx](std::string_view topic) {
-    return load_topic_verdict(ctx, auth::Operation::DESCRIBE, topic);
-  };
-  for (const Response::Subtopology& one : *topology.subtopologies) {
-    for (const std::string_view topic : one.source_topics) co_await load(topic);
-    for (const std::string_view topic : one.repartition_sink_topics) co_await load(topic);
-    for (const auto& topic : one.repartition_source_topics) co_await load(topic.name);
-    for (const auto& topic : one.state_changelog_topics) co_await load(topic.name);
-  }
-}
-
-bool may_describe_topics(RequestContext& ctx, const Response::Topology& topology) {
-  const auto may = [&ctx](std::string_view topic) { return ctx.may_show_topic(StoredTopicView(topic)); };
-  return std::ranges::all_of(*topology.subtopologies, [&may](const Response::Subtopology& one) {
-    return std::ranges::all_of(one.source_topics, may) && std::ranges::all_of(one.repartition_sink_topics, may) &&
-           std::ranges::all_of(one.repartition_source_topics, may, &Response::TopicInfo::name) &&
-           std::ranges::all_of(one.state_changelog_topics, may, &Response::TopicInfo::name);
-  });
-}
-
 Task<DescribedGroup> describe(RequestContext& ctx, const Request& request, std::string_view group_id) {
   if (group_id.empty()) co_return refuse(group_id, ErrorCode::INVALID_GROUP_ID);
   auto query = [&](const GroupMachine& machine) {
@@ -53,14 +33,13 @@ Task<DescribedGroup> describe(RequestContext& ctx, const Request& request, std::
   if (outcome.error != ErrorCode::NONE) co_return refuse(group_id, outcome.error);
   ctx.keep_alive(outcome.value);
   DescribedGroup group = std::move(outcome.value->group);
-  if (group.topology && ctx.verdicts != nullptr) co_await load_topology_verdicts(ctx, *group.topology);
-  if (group.topology && !may_describe_topics(ctx, *group.topology)) {
+  if (!group.topology) co_return group;
+  const std::vector<std::string_view> topics = topics_of_topology(*group.topology->subtopologies);
+  for (const std::string_view topic : topics) co_await load_topic_verdict(ctx, auth::Operation::DESCRIBE, topic);
+  const auto may_show = [&ctx](std::string_view topic) { return ctx.may_show_topic(StoredTopicView(topic)); };
+  if (!std::ranges::all_of(topics, may_show)) {
     group = refuse(group_id, ErrorCode::TOPIC_AUTHORIZATION_FAILED);
     group.error_message = "The described group uses topics that the client is not authorized to describe.";
-  }
-  if (request.include_authorized_operations && group.error_code == ErrorCode::NONE) {
-    co_await load_all_verdicts(ctx, auth::ResourceType::GROUP, group_id);
-    group.authorized_operations = ctx.authorized_operations({auth::ResourceType::GROUP, group_id});
   }
   co_return group;
 }
@@ -70,14 +49,12 @@ Task<DescribedGroup> describe(RequestContext& ctx, const Request& request, std::
 // StreamsGroupDescribe (API key 89): returns the topology, the members and the tasks of streams groups.  Versions 0-1;
 // topology descriptions since 1 (KIP-1331).
 Task<Response> handle(RequestContext& ctx, const Request& request) {
-  const bool is_enabled = streams::is_protocol_enabled(ctx.services().config, ctx.image());
-  Response response;
-  const auto authorized = co_await authorize_groups(ctx, request.group_ids, is_enabled, response.groups);
-  constexpr std::size_t kDescriptionMicroseconds = 50;
-  const auto describe_one = [&](std::string_view id) { return describe(ctx, request, id); };
-  const auto leave_out = [](std::string_view id) { return refuse(id, ErrorCode::INVALID_REQUEST); };
-  co_await describe_each(ctx, authorized, response, response.groups, kDescriptionMicroseconds, describe_one, leave_out);
-  co_return response;
+  const GroupDescribing api{.is_enabled = streams::is_protocol_enabled(ctx.services().config, ctx.image()),
+                            .microseconds = 50};
+  const auto describe_one = [&request](RequestContext& context, std::string_view id) {
+    return describe(context, request, id);
+  };
+  return describe_groups<Response>(ctx, request, request.group_ids, api, describe_one);
 }
 
 Api api() { return make_api<handle>(Listeners::broker); }

@@ -15,6 +15,7 @@
 #include "server/metadata/state/internal_topics.h"
 #include "server/request/request_audit.h"
 #include "server/request/serve.h"
+#include "server/request/topology_topics.h"
 #include "server/request/verdicts.h"
 
 namespace muir::server::create_topics_handler {
@@ -45,15 +46,8 @@ void add_to_list(std::string& list, std::string_view separator, std::string_view
 std::vector<std::string_view> topics_of(const Request::Topology& topology) {
   std::vector<std::string_view> topics;
   std::set<std::string_view> seen;
-  const auto add = [&](std::string_view topic) {
+  for (const std::string_view topic : topics_of_topology(topology.subtopologies))
     if (seen.insert(topic).second) topics.push_back(topic);
-  };
-  for (const auto& subtopology : topology.subtopologies) {
-    std::ranges::for_each(subtopology.source_topics, add);
-    std::ranges::for_each(subtopology.repartition_sink_topics, add);
-    for (const auto& topic : subtopology.repartition_source_topics) add(topic.name);
-    for (const auto& topic : subtopology.state_changelog_topics) add(topic.name);
-  }
   return topics;
 }
 

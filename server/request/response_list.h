@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "server/request/response_memory.h"
+#include "server/request/verdicts.h"
 #include "wire/base/task.h"
 #include "wire/codec/error_code.h"
 
@@ -72,20 +73,48 @@ Task<void> describe_each(RequestContext& ctx, const std::vector<std::string_view
   }
 }
 
-// Returns the groups that the client may describe, and appends an error for each of the others to `results`.
+// Adds the client's permissions to the description of a group, unless that has an error.
 template <class Entry>
-Task<std::vector<std::string_view>> authorize_groups(RequestContext& ctx, const std::vector<std::string_view>& ids,
-                                                     bool is_enabled, std::vector<Entry>& results) {
-  const auto error = is_enabled ? wire::ErrorCode::GROUP_AUTHORIZATION_FAILED : wire::ErrorCode::UNSUPPORTED_VERSION;
+Task<Entry> with_authorized_operations(RequestContext& ctx, std::string_view id, Task<Entry> describing) {
+  Entry group = co_await describing;
+  if (group.error_code != wire::ErrorCode::NONE) co_return group;
+  co_await load_all_verdicts(ctx, auth::ResourceType::GROUP, id);
+  group.authorized_operations = ctx.authorized_operations({auth::ResourceType::GROUP, id});
+  co_return group;
+}
+
+// The differences between the APIs that describe groups.
+struct GroupDescribing {
+  bool is_enabled = true;                          // Otherwise each group gets UNSUPPORTED_VERSION.
+  std::size_t microseconds = 4;                    // For one description.
+  std::optional<std::string_view> full_message{};  // For the groups that the response has no room for.
+};
+
+// Returns an error for each of `ids` that the client may not describe, followed by `describe(ctx, id)` for the others.
+template <class Response, class Request, class Describe>
+Task<Response> describe_groups(RequestContext& ctx, const Request& request, const std::vector<std::string_view>& ids,
+                               GroupDescribing api, Describe describe) {
+  using wire::ErrorCode;
+  using Entry = typename Response::DescribedGroup;
+  Response response;
+  const auto error = api.is_enabled ? ErrorCode::GROUP_AUTHORIZATION_FAILED : ErrorCode::UNSUPPORTED_VERSION;
   std::vector<std::string_view> authorized;
   for (const std::string_view id : ids) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
-    if (is_enabled && ctx.may_access_group(StoredGroupView(id)))
+    if (api.is_enabled && ctx.may_access_group(StoredGroupView(id)))
       authorized.push_back(id);
     else
-      results.push_back({.error_code = error, .group_id = id});
+      response.groups.push_back({.error_code = error, .group_id = id});
   }
-  co_return authorized;
+  const auto describe_one = [&](std::string_view id) {
+    if (!request.include_authorized_operations) return describe(ctx, id);
+    return with_authorized_operations(ctx, id, describe(ctx, id));
+  };
+  const auto leave_out = [&api](std::string_view id) {
+    return Entry{.error_code = ErrorCode::INVALID_REQUEST, .error_message = api.full_message, .group_id = id};
+  };
+  co_await describe_each(ctx, authorized, response, response.groups, api.microseconds, describe_one, leave_out);
+  co_return response;
 }
 
 }  // namespace muir::server

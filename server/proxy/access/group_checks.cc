@@ -8,6 +8,7 @@
 #include "server/proxy/access/special_checks.h"
 #include "server/proxy/access/upstream_admission.h"
 #include "server/proxy/access/upstream_lookup.h"
+#include "server/request/topology_topics.h"
 #include "wire/schema/consumer_group_describe_response.h"
 #include "wire/schema/consumer_group_heartbeat_response.h"
 #include "wire/schema/share_group_describe_response.h"
@@ -138,14 +139,6 @@ class SubscriptionCheck final : public ApiCheck {
   }
 };
 
-template <class Subtopology>
-void add_topics_of(const Subtopology& subtopology, Names& names) {
-  names.insert(names.end(), subtopology.source_topics.begin(), subtopology.source_topics.end());
-  names.insert(names.end(), subtopology.repartition_sink_topics.begin(), subtopology.repartition_sink_topics.end());
-  for (const auto& topic : subtopology.repartition_source_topics) names.push_back(topic.name);
-  for (const auto& topic : subtopology.state_changelog_topics) names.push_back(topic.name);
-}
-
 // The broker creates the internal topics of a topology with the proxy's permissions.  So a member cannot join while one
 // is missing that it may not create.
 class StreamsHeartbeatCheck final : public ApiCheck {
@@ -159,14 +152,13 @@ class StreamsHeartbeatCheck final : public ApiCheck {
     if (const ApiErrorView why = check_top_level()) co_return why;
     auto& topology = request<Request>().topology;
     if (!topology) co_return ApiErrorView{};
-    Names names;
     for (auto& subtopology : topology->subtopologies) {
       if (!subtopology.source_topic_regex.empty() && ctx_.authorizer().is_configured())
         co_return ApiErrorView{ErrorCode::INVALID_REQUEST, "Regular expressions for source topics are not supported."};
-      add_topics_of(subtopology, names);
       for (auto& topic : subtopology.repartition_source_topics) internal_.push_back(&topic);
       for (auto& topic : subtopology.state_changelog_topics) internal_.push_back(&topic);
     }
+    const Names names = topics_of_topology(topology->subtopologies);
     for (const std::string_view name : names) {
       if (ctx_.budget.is_spent(1)) co_await ctx_.budget.next();
       if (const ApiErrorView why = check_topic(permissions_.topic, name)) co_return why;
@@ -274,10 +266,8 @@ class GroupDescriptionCheck final : public ApiCheck {
   }
 
   static Names topics_of(const wire::StreamsGroupDescribeResponse::DescribedGroup& group) {
-    Names names;
-    if (!group.topology || !group.topology->subtopologies) return names;
-    for (const auto& subtopology : *group.topology->subtopologies) add_topics_of(subtopology, names);
-    return names;
+    if (!group.topology || !group.topology->subtopologies) return {};
+    return topics_of_topology(*group.topology->subtopologies);
   }
 };
 
