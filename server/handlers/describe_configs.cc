@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <charconv>
 #include <deque>
 #include <memory>
 #include <optional>
@@ -25,6 +24,7 @@
 #include "server/runtime/loggers.h"
 #include "server/runtime/metrics/traffic_history.h"
 #include "server/runtime/troubles.h"
+#include "wire/base/java_integer.h"
 #include "wire/base/process_singleton.h"
 #include "wire/schema/describe_configs_request.h"
 #include "wire/schema/describe_configs_response.h"
@@ -72,9 +72,7 @@ class Descriptions {
   std::deque<std::vector<ConfigEntry>> entries_;
 };
 
-ConfigResourceType type_of(const RequestResource& resource) {
-  return static_cast<ConfigResourceType>(resource.resource_type);
-}
+ConfigResourceType type_of(const RequestResource& resource) { return config_resource_type_of(resource.resource_type); }
 
 void refuse(RequestContext& ctx, Described& result, ErrorCode error, std::string message) {
   result.error_code = error;
@@ -83,18 +81,8 @@ void refuse(RequestContext& ctx, Described& result, ErrorCode error, std::string
 
 // Returns NONE if the principal may describe the resource, else the error code for that type of resource.
 ErrorCode authorize(RequestContext& ctx, const RequestResource& resource) {
-  constexpr auto kOperation = auth::Operation::DESCRIBE_CONFIGS;
-  switch (type_of(resource)) {
-    case ConfigResourceType::TOPIC:
-      return ctx.may_topic(kOperation, StoredTopicView(resource.resource_name)) ? ErrorCode::NONE
-                                                                                : ErrorCode::TOPIC_AUTHORIZATION_FAILED;
-    case ConfigResourceType::GROUP:
-      return ctx.may(kOperation, {auth::ResourceType::GROUP, resource.resource_name})
-                 ? ErrorCode::NONE
-                 : ErrorCode::GROUP_AUTHORIZATION_FAILED;
-    default:
-      return ctx.may_cluster(kOperation) ? ErrorCode::NONE : ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
-  }
+  const auth::Resource needed = resource_of_settings(type_of(resource), resource.resource_name);
+  return ctx.may(auth::Operation::DESCRIBE_CONFIGS, needed) ? ErrorCode::NONE : authorization_error(needed.type);
 }
 
 Entries describe_topic(RequestContext& ctx, const RequestResource& resource, Descriptions& descriptions,
@@ -114,12 +102,11 @@ Entries describe_topic(RequestContext& ctx, const RequestResource& resource, Des
 // Returns whether the resource is this broker.  If it is not, sets the error of `result`.
 bool is_this_broker(RequestContext& ctx, const RequestResource& resource, std::string_view expected,
                     Described& result) {
-  std::int32_t id = -1;
   const std::string_view text = resource.resource_name;
-  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), id);
-  if (parsed.ec != std::errc{} || parsed.ptr != text.data() + text.size()) {
+  const auto id = parse_number<std::int32_t>(text);
+  if (!id) {
     refuse(ctx, result, ErrorCode::INVALID_REQUEST, fmt::format("Broker id must be an integer, but it is: {}", text));
-  } else if (id != ctx.services().config.node_id.value) {
+  } else if (*id != ctx.services().config.node_id.value) {
     refuse(ctx, result, ErrorCode::INVALID_REQUEST,
            fmt::format("Unexpected broker id, expected {} but received {}", expected, text));
   }
@@ -236,19 +223,6 @@ bool describe_restore(RequestContext& ctx, const RequestResource& resource, Desc
   return true;
 }
 
-bool names_known_type(const RequestResource& resource) {
-  switch (type_of(resource)) {
-    case ConfigResourceType::TOPIC:
-    case ConfigResourceType::BROKER:
-    case ConfigResourceType::BROKER_LOGGER:
-    case ConfigResourceType::CLIENT_METRICS:
-    case ConfigResourceType::GROUP:
-      return true;
-    default:
-      return false;
-  }
-}
-
 // Returns an error for the whole request, which contains an unknown resource type.  The message is Kafka's for any
 // invalid request.
 Response refuse_all(RequestContext& ctx, const Request& request) {
@@ -300,7 +274,8 @@ void write(const ConfigEntry& entry, const Request& request, Described& result) 
 Task<Response> handle(RequestContext& ctx, const Request& request) {
   if (is_about_a_tenant(ctx, request)) co_return co_await describe_tenant(ctx, request);
   Response response;
-  if (!std::ranges::all_of(request.resources, names_known_type)) co_return refuse_all(ctx, request);
+  if (std::ranges::count(request.resources, ConfigResourceType::UNKNOWN, type_of) > 0)
+    co_return refuse_all(ctx, request);
   const auto descriptions = std::make_shared<Descriptions>(ctx);
   ctx.keep_alive(descriptions);
   ResponseList list(ctx, response, response.results);

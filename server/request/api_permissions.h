@@ -4,7 +4,9 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "auth/acl/operation.h"
+#include "auth/acl/authorizer.h"
+#include "server/metadata/image/config_resource.h"
+#include "wire/codec/error_code.h"
 #include "wire/schema/api_key.h"
 
 namespace muir::server {
@@ -64,6 +66,26 @@ inline bool fetches_records(wire::ApiKey api) { return api == wire::ApiKey::FETC
 inline bool is_part_of_login(wire::ApiKey api) {
   return api == wire::ApiKey::API_VERSIONS || api == wire::ApiKey::SASL_HANDSHAKE ||
          api == wire::ApiKey::SASL_AUTHENTICATE;
+}
+
+// Returns the resource on which ApiPermissions::configs is needed for the settings of this type and name.
+inline auth::Resource resource_of_settings(ConfigResourceType type, std::string_view name) {
+  if (type == ConfigResourceType::TOPIC) return {auth::ResourceType::TOPIC, name};
+  if (type == ConfigResourceType::GROUP) return {auth::ResourceType::GROUP, name};
+  return auth::kCluster;
+}
+
+inline wire::ErrorCode authorization_error(auth::ResourceType type) {
+  switch (type) {
+    case auth::ResourceType::TOPIC:
+      return wire::ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+    case auth::ResourceType::GROUP:
+      return wire::ErrorCode::GROUP_AUTHORIZATION_FAILED;
+    case auth::ResourceType::TRANSACTIONAL_ID:
+      return wire::ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+    default:
+      return wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
+  }
 }
 
 }  // namespace muir::server

@@ -70,9 +70,7 @@ class NamedChecks final : public wire::EntityVisitor {
 
   void add_config_resource(std::int64_t number, std::string_view name) {
     const ConfigResourceType type = config_resource_type_of(static_cast<std::int8_t>(number));
-    if (type == ConfigResourceType::TOPIC) return add(table_.configs, {ResourceType::TOPIC, name});
-    if (type == ConfigResourceType::GROUP) return add(table_.configs, {ResourceType::GROUP, name});
-    add(table_.configs, auth::kCluster);
+    add(table_.configs, resource_of_settings(type, name));
     if (table_.configs != Operation::ALTER_CONFIGS) return;
     if (type == ConfigResourceType::BROKER_LOGGER && is_on_controller_) add(Operation::CLUSTER_ACTION, auth::kCluster);
     if (number == kConnectionResourceType) add(Operation::ALTER, auth::kCluster);

@@ -140,15 +140,7 @@ bool RequestPermissions::may_delete_topic(std::string_view topic) const {
 bool RequestPermissions::may_alter_topic(std::string_view topic) const { return may_topic(Operation::ALTER, topic); }
 
 bool RequestPermissions::may_alter_configs(ConfigResourceType type, std::string_view name) const {
-  constexpr auto kOperation = Operation::ALTER_CONFIGS;
-  switch (type) {
-    case ConfigResourceType::TOPIC:
-      return may_topic(kOperation, name);
-    case ConfigResourceType::GROUP:
-      return may(kOperation, {auth::ResourceType::GROUP, name});
-    default:
-      return may(kOperation, auth::kCluster);
-  }
+  return may(Operation::ALTER_CONFIGS, resource_of_settings(type, name));
 }
 
 Task<Result<void>> forward(RequestContext& ctx, ControllerMessages messages,

@@ -26,19 +26,6 @@ using wire::ErrorCode;
 // The value of an authorized_operations field that the client has not requested.
 constexpr std::int32_t kOperationsOmitted = std::numeric_limits<std::int32_t>::min();
 
-ErrorCode authorization_error(ResourceType type) {
-  switch (type) {
-    case ResourceType::TOPIC:
-      return ErrorCode::TOPIC_AUTHORIZATION_FAILED;
-    case ResourceType::GROUP:
-      return ErrorCode::GROUP_AUTHORIZATION_FAILED;
-    case ResourceType::TRANSACTIONAL_ID:
-      return ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
-    default:
-      return ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
-  }
-}
-
 bool has_operations(const MessagePart& part, std::string_view field) {
   return part.number(field).value_or(kOperationsOmitted) != kOperationsOmitted;
 }
