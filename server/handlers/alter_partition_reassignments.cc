@@ -14,18 +14,15 @@ using Response = wire::AlterPartitionReassignmentsResponse;
 
 // Returns the error for the whole request and for each of its partitions.
 Response refuse(RequestContext& ctx, const Request& request, const ApiError& why) {
-  const ErrorCode error = why.code;
-  const auto& text = why.message;
-  const std::optional<std::string_view> message = text ? std::optional(ctx.keep(*text)) : std::nullopt;
+  const ApiErrorView error = ctx.keep_error(why);
   Response response;
-  response.error_code = error;
-  response.error_message = message;
+  error.set_in(response);
   for (const auto& request_topic : request.topics) {
     auto& topic = response.responses.emplace_back();
     topic.name = request_topic.name;
     for (const auto& partition : request_topic.partitions) {
       topic.partitions.push_back(
-          {.partition_index = partition.partition_index, .error_code = error, .error_message = message});
+          {.partition_index = partition.partition_index, .error_code = error.code, .error_message = error.message});
     }
   }
   return response;

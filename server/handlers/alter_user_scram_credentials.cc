@@ -23,14 +23,10 @@ Response refuse(RequestContext& ctx, const Request& request, const ApiError& err
   std::set<std::string_view> users;
   for (const auto& deletion : request.deletions) users.insert(deletion.name);
   for (const auto& upsertion : request.upsertions) users.insert(upsertion.name);
+  const ApiErrorView kept = ctx.keep_error(error);
   Response response;
-  for (const std::string_view user : users) {
-    auto& result = response.results.emplace_back();
-    result.user = user;
-    result.error_code = error.code;
-    result.error_message.reset();
-    if (error.message) result.error_message = ctx.keep(*error.message);
-  }
+  for (const std::string_view user : users)
+    response.results.push_back({.user = user, .error_code = kept.code, .error_message = kept.message});
   return response;
 }
 

@@ -22,12 +22,6 @@ namespace {
 using wire::ErrorCode;
 using Response = wire::EnvelopeResponse;
 
-Response refuse(ErrorCode error) {
-  Response response;
-  response.error_code = error;
-  return response;
-}
-
 std::string read_address(ByteView bytes) {
   std::array<char, INET6_ADDRSTRLEN> text{};
   if (bytes.size() != sizeof(in_addr) && bytes.size() != sizeof(in6_addr)) return "";
@@ -61,21 +55,22 @@ std::shared_ptr<EnvelopedSession> session_of(const Session& broker, const wire::
 // Envelope (API key 58): serves a client's request that a broker has passed on, with the client's permissions
 // (KIP-590). Version 0.
 Task<Response> handle(RequestContext& ctx, const wire::EnvelopeRequest& request) {
-  if (!ctx.may_access_cluster()) co_return refuse(ErrorCode::CLUSTER_AUTHORIZATION_FAILED);
+  if (!ctx.may_access_cluster()) co_return Response{.error_code = ErrorCode::CLUSTER_AUTHORIZATION_FAILED};
   Services& services = ctx.services();
   if (services.get<NodeServices>().active_controller.id() != services.config.node_id)
-    co_return refuse(ErrorCode::NOT_CONTROLLER);
+    co_return Response{.error_code = ErrorCode::NOT_CONTROLLER};
   const auto session = session_of(ctx.session(), request);
-  if (!session) co_return refuse(ErrorCode::PRINCIPAL_DESERIALIZATION_FAILURE);
+  if (!session) co_return Response{.error_code = ErrorCode::PRINCIPAL_DESERIALIZATION_FAILURE};
   ctx.keep_alive(session);
   Frame frame;
   frame.bytes = request.request_data;
   auto begun = co_await begin_request(services, *session, std::move(frame));
-  if (!begun) co_return refuse(ErrorCode::INVALID_REQUEST);
+  if (!begun) co_return Response{.error_code = ErrorCode::INVALID_REQUEST};
   PendingResponse serving = std::move(*begun);
   auto served = co_await serving;
-  if (session->must_be_sent_again) co_return refuse(ErrorCode::NOT_CONTROLLER);  // The broker does that.
-  if (!served) co_return refuse(ErrorCode::INVALID_REQUEST);
+  if (session->must_be_sent_again)
+    co_return Response{.error_code = ErrorCode::NOT_CONTROLLER};  // The broker does that.
+  if (!served) co_return Response{.error_code = ErrorCode::INVALID_REQUEST};
   const auto bytes = std::make_shared<const OwnedBytes>(served->writer.take());
   ctx.keep_alive(bytes);
   Response response;

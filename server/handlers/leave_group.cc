@@ -22,20 +22,14 @@ std::vector<MemberIdentity> members_of(const RequestContext& ctx, const wire::Le
   return members;
 }
 
-Response refuse(ErrorCode error) {
-  Response response;
-  response.error_code = error;
-  return response;
-}
-
 }  // namespace
 
 // LeaveGroup (API key 13): removes members from a classic or consumer group, for themselves or for an administrator.
 // Versions 0-5.
 Task<Response> handle(RequestContext& ctx, const wire::LeaveGroupRequest& request) {
   const StoredGroupView group(request.group_id);
-  if (!ctx.may_access_group(group)) co_return refuse(ErrorCode::GROUP_AUTHORIZATION_FAILED);
-  if (group.id.empty()) co_return refuse(ErrorCode::INVALID_GROUP_ID);
+  if (!ctx.may_access_group(group)) co_return Response{.error_code = ErrorCode::GROUP_AUTHORIZATION_FAILED};
+  if (group.id.empty()) co_return Response{.error_code = ErrorCode::INVALID_GROUP_ID};
   const std::vector<MemberIdentity> members = members_of(ctx, request);
   auto decide = [&](GroupMachine& machine, Moment now, Effects& effects) {
     auto& consumers = machine.kind<consumer::ConsumerGroups>();
@@ -46,10 +40,10 @@ Task<Response> handle(RequestContext& ctx, const wire::LeaveGroupRequest& reques
   };
   const MetadataImagePtr image = ctx.services().metadata.image();
   const auto left = co_await ctx.services().get<BrokerServices>().groups.execute(image, group.id, decide);
-  if (left.error != ErrorCode::NONE) co_return refuse(left.error);
+  if (left.error != ErrorCode::NONE) co_return Response{.error_code = left.error};
   // If the group does not exist, all members are unknown.
   const auto codes = left.value.value_or(std::vector<ErrorCode>(members.size(), ErrorCode::UNKNOWN_MEMBER_ID));
-  if (ctx.api_version < kFirstWithMembers) co_return refuse(codes.front());
+  if (ctx.api_version < kFirstWithMembers) co_return Response{.error_code = codes.front()};
   Response response;
   for (std::size_t i = 0; i < members.size(); ++i) {
     auto& member = response.members.emplace_back();

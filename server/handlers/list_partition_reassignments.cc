@@ -16,9 +16,7 @@ using Response = wire::ListPartitionReassignmentsResponse;
 // Returns the error together with the requested partitions, as Kafka does.
 Response refuse(RequestContext& ctx, const Request& request, const ApiError& why) {
   Response response;
-  response.error_code = why.code;
-  response.error_message.reset();
-  if (why.message) response.error_message = ctx.keep(*why.message);
+  ctx.keep_error(why).set_in(response);
   if (!request.topics) return response;
   for (const auto& request_topic : *request.topics) {
     auto& topic = response.topics.emplace_back();

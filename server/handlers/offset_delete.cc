@@ -57,28 +57,22 @@ Task<std::vector<TopicPartitions>> screen(RequestContext& ctx, const Request& re
   co_return allowed;
 }
 
-Response refuse(ErrorCode error) {
-  Response response;
-  response.error_code = error;
-  return response;
-}
-
 }  // namespace
 
 // OffsetDelete (API key 47): deletes the committed offsets of a group for given partitions (KIP-496).  Version 0.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
   const StoredGroupView group(request.group_id);
-  if (!ctx.may_access_group(group)) co_return refuse(ErrorCode::GROUP_AUTHORIZATION_FAILED);
+  if (!ctx.may_access_group(group)) co_return Response{.error_code = ErrorCode::GROUP_AUTHORIZATION_FAILED};
   ResponseTopics response_topics;
   const std::vector<TopicPartitions> topics = co_await screen(ctx, request, response_topics);
-  if (group.id.empty()) co_return refuse(ErrorCode::INVALID_GROUP_ID);
+  if (group.id.empty()) co_return Response{.error_code = ErrorCode::INVALID_GROUP_ID};
   auto decide = [&](GroupMachine& machine, Moment, Effects& effects) {
     return machine.delete_offsets(group.id, topics, effects);
   };
   const MetadataImagePtr image = ctx.services().metadata.image();
   const auto deleted = co_await ctx.services().get<BrokerServices>().groups.execute(image, group.id, decide);
   const ErrorCode error = deleted.error == ErrorCode::NONE ? deleted.value.error : deleted.error;
-  if (error != ErrorCode::NONE) co_return refuse(error);
+  if (error != ErrorCode::NONE) co_return Response{.error_code = error};
   for (std::size_t t = 0; t < topics.size(); ++t) {
     if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     const std::string_view name = ctx.keep(topics[t].name);

@@ -22,13 +22,6 @@ constexpr std::size_t kMemberIdLengthMax = 36;
 // More names than these hardly fit into the member's record, and would block the coordinator's shard.
 constexpr std::size_t kSubscribedTopicsMax = 50'000;
 
-Response refuse(ErrorCode error, std::optional<std::string_view> message = std::nullopt) {
-  Response response;
-  response.error_code = error;
-  response.error_message = message;
-  return response;
-}
-
 bool is_blank(std::string_view text) { return trim(text).empty(); }
 
 std::optional<std::string_view> problem_of(const Request& request) {
@@ -43,9 +36,9 @@ std::optional<std::string_view> problem_of(const Request& request) {
 }
 
 Response response_of(RequestContext& ctx, const Request& request, ShareHeartbeatResult result) {
-  if (result.error.message) return refuse(result.error.code, ctx.keep(std::move(*result.error.message)));
-  if (result.error.failed()) return refuse(result.error.code);
   Response response;
+  ctx.keep_error(std::move(result.error)).set_in(response);
+  if (response.error_code != ErrorCode::NONE || response.error_message) return response;
   response.member_id = request.member_id;
   response.member_epoch = result.member_epoch;
   response.heartbeat_interval_ms = result.heartbeat_interval_ms;
@@ -64,10 +57,11 @@ Response response_of(RequestContext& ctx, const Request& request, ShareHeartbeat
 // ShareGroupHeartbeat (API key 76): a member joins a share group, stays in it or leaves it, and gets its partitions
 // (KIP-932).  Version 1.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
-  if (!has_share_groups(ctx.image())) co_return refuse(ErrorCode::UNSUPPORTED_VERSION);
-  if (!ctx.may_access_group(StoredGroupView(request.group_id))) co_return refuse(ErrorCode::GROUP_AUTHORIZATION_FAILED);
+  if (!has_share_groups(ctx.image())) co_return Response{.error_code = ErrorCode::UNSUPPORTED_VERSION};
+  if (!ctx.may_access_group(StoredGroupView(request.group_id)))
+    co_return Response{.error_code = ErrorCode::GROUP_AUTHORIZATION_FAILED};
   if (request.member_id.empty() || wire::java_length(request.member_id) > kMemberIdLengthMax)
-    co_return refuse(ErrorCode::INVALID_REQUEST);
+    co_return Response{.error_code = ErrorCode::INVALID_REQUEST};
   ShareHeartbeatCommand command{request.group_id, request.member_id, request.member_epoch,           request.rack_id,
                                 std::nullopt,     ctx.client_id,     "/" + ctx.session().client_host};
   if (request.subscribed_topic_names) {
@@ -76,11 +70,12 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
       if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
       if (topics.size() > kSubscribedTopicsMax) break;
       if (topics.insert(topic).second && !ctx.may_access_topic(StoredTopicView(topic)))
-        co_return refuse(ErrorCode::TOPIC_AUTHORIZATION_FAILED);
+        co_return Response{.error_code = ErrorCode::TOPIC_AUTHORIZATION_FAILED};
     }
     command.topics.emplace(topics.begin(), topics.end());
   }
-  if (const auto problem = problem_of(request)) co_return refuse(ErrorCode::INVALID_REQUEST, problem);
+  if (const auto problem = problem_of(request))
+    co_return Response{.error_code = ErrorCode::INVALID_REQUEST, .error_message = problem};
   ShareHeartbeatResult result = co_await ctx.services().get<BrokerServices>().shares.groups->heartbeat(command);
   result.error.code = ctx.services().get<BrokerServices>().groups.heartbeat_error(
       result.error.code, request.group_id, request.member_epoch, ctx.session().tenant != nullptr);

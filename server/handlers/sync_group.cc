@@ -34,23 +34,17 @@ SyncCommand command_of(const wire::SyncGroupRequest& request) {
   return command;
 }
 
-Response refuse(ErrorCode error) {
-  Response response;
-  response.error_code = error;
-  return response;
-}
-
 }  // namespace
 
 // SyncGroup (API key 14): takes the assignment from the leader, and returns to each member its part.  Versions 0-5.
 Task<Response> handle(RequestContext& ctx, const wire::SyncGroupRequest& request) {
   const bool lacks_protocol = !request.protocol_type || !request.protocol_name;
   if (ctx.api_version >= kFirstWithProtocol && lacks_protocol) {
-    co_return refuse(ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
+    co_return Response{.error_code = ErrorCode::INCONSISTENT_GROUP_PROTOCOL};
   }
   const StoredGroupView group(request.group_id);
-  if (!ctx.may_access_group(group)) co_return refuse(ErrorCode::GROUP_AUTHORIZATION_FAILED);
-  if (group.id.empty()) co_return refuse(ErrorCode::INVALID_GROUP_ID);
+  if (!ctx.may_access_group(group)) co_return Response{.error_code = ErrorCode::GROUP_AUTHORIZATION_FAILED};
+  if (group.id.empty()) co_return Response{.error_code = ErrorCode::INVALID_GROUP_ID};
   SyncCommand command = command_of(request);
   auto decide = [&command](GroupMachine& machine, SyncReply reply, Moment now, Effects& effects) {
     auto& consumers = machine.kind<consumer::ConsumerGroups>();
@@ -62,7 +56,7 @@ Task<Response> handle(RequestContext& ctx, const wire::SyncGroupRequest& request
   const MetadataImagePtr image = ctx.services().metadata.image();
   auto synced =
       co_await ctx.services().get<BrokerServices>().groups.execute_and_wait<SyncResult>(image, group.id, decide);
-  if (synced.error != ErrorCode::NONE) co_return refuse(synced.error);
+  if (synced.error != ErrorCode::NONE) co_return Response{.error_code = synced.error};
   const auto result = std::make_shared<SyncResult>(std::move(synced.value));
   ctx.keep_alive(result);
   Response response;

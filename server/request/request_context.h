@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "auth/acl/authorizer.h"
+#include "server/errors/api_error.h"
 #include "server/metadata/image/topic_name.h"
 #include "server/request/api_permissions.h"
 #include "server/request/session.h"
@@ -150,6 +151,11 @@ class RequestContext {
 
   // Stores `text` until the response has been encoded, and returns a view of it.
   std::string_view keep(std::string text) { return texts_.emplace_front(std::move(text)); }
+
+  // The same for the message of an error, if it has one.
+  ApiErrorView keep_error(ApiError error) {
+    return error.message ? ApiErrorView{error.code, keep(std::move(*error.message))} : ApiErrorView{error.code};
+  }
 
   // Stores memory that the response refers to until the response has been encoded.
   void keep_alive(std::shared_ptr<const void> memory) { kept_.push_back(std::move(memory)); }

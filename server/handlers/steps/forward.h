@@ -89,9 +89,7 @@ Task<ControllerResponse<Request>> forward_cluster_change(RequestContext& ctx, co
   }
   auto response = co_await forward(ctx, request);
   if (response) co_return std::move(*response);
-  refusal.error_code = to_wire(response.error());
-  const auto message = ApiError::with_default_message(refusal.error_code).message;
-  refusal.error_message = message ? std::optional(ctx.keep(*message)) : std::nullopt;
+  ctx.keep_error(ApiError::with_default_message(to_wire(response.error()))).set_in(refusal);
   co_return refusal;
 }
 

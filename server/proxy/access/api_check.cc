@@ -162,11 +162,6 @@ ApiErrorView ApiCheck::denial(ErrorCode error) {
   return {error, ctx_.keep(fmt::format("Request needs {} permission.", name(permissions_.cluster)))};
 }
 
-ApiErrorView ApiCheck::explained(ErrorCode error) {
-  auto message = ApiError::with_default_message(error).message;
-  return message ? ApiErrorView{error, ctx_.keep(std::move(*message))} : ApiErrorView{error};
-}
-
 bool ApiCheck::may_by_cluster() {
   if (!may_by_cluster_)
     may_by_cluster_ =

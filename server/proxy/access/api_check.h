@@ -89,7 +89,7 @@ class ApiCheck {
   // Returns a denial with the message that the API has for this error.
   ApiErrorView denial(wire::ErrorCode error);
   // Returns a denial with the usual message of the error.
-  ApiErrorView explained(wire::ErrorCode error);
+  ApiErrorView explained(wire::ErrorCode error) { return ctx_.keep_error(ApiError::with_default_message(error)); }
   // Returns whether the client has the row's `or_cluster` permission.
   bool may_by_cluster();
 

@@ -9,26 +9,19 @@
 #include "server/request/verdicts.h"
 
 namespace muir::server::describe_acls_handler {
-namespace {
 
 using wire::ErrorCode;
 using Response = wire::DescribeAclsResponse;
 
-Response refuse(ErrorCode error, std::string_view message) {
-  Response response;
-  response.error_code = error;
-  response.error_message = message;
-  return response;
-}
-
-}  // namespace
-
 Task<Response> handle(RequestContext& ctx, const wire::DescribeAclsRequest& request) {
   if (!ctx.may_access_cluster())
-    co_return refuse(ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Request needs DESCRIBE permission.");
-  if (ignores_acls(ctx)) co_return refuse(ErrorCode::UNKNOWN_SERVER_ERROR, kAclsAreIgnored);
+    co_return Response{.error_code = ErrorCode::CLUSTER_AUTHORIZATION_FAILED,
+                       .error_message = "Request needs DESCRIBE permission."};
+  if (ignores_acls(ctx))
+    co_return Response{.error_code = ErrorCode::UNKNOWN_SERVER_ERROR, .error_message = kAclsAreIgnored};
   if (!ctx.authorizer().is_configured())
-    co_return refuse(ErrorCode::SECURITY_DISABLED, "No Authorizer is configured on the broker");
+    co_return Response{.error_code = ErrorCode::SECURITY_DISABLED,
+                       .error_message = "No Authorizer is configured on the broker"};
 
   const auth::AclFilter filter = acl_filter(request);
   using Pattern = std::tuple<auth::ResourceType, std::string_view, auth::PatternType>;
