@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <deque>
 
 #include "server/broker/services/broker_services.h"
 #include "server/errors/to_wire.h"
@@ -24,12 +25,11 @@ using Response = wire::DeleteRecordsResponse;
 struct Deletion {
   PartitionKey key;
   Offset offset{};
-  Response::DeleteRecordsPartitionResult result;
+  Response::DeleteRecordsPartitionResult& result;
 };
 
 Task<void> delete_one(Result<std::shared_ptr<Partition>> partition, Deletion& deletion, Instant noted_at,
                       Instant deadline) {
-  deletion.result.low_watermark = -1;
   if (!partition) {
     deletion.result.error_code = to_wire(partition.error());
     co_return;
@@ -53,28 +53,29 @@ ErrorCode admit(RequestContext& ctx, StoredTopicView name, const std::optional<P
 
 // DeleteRecords (API key 21): deletes the records of partitions before the given offsets (KIP-107).  Versions 0-2.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
-  std::vector<std::vector<Deletion>> deletions;
+  Response response;
+  response.topics.reserve(request.topics.size());  // The deletions refer to the partitions of the topics.
+  std::deque<Deletion> deletions;
   std::vector<Deletion*> work;
   std::set<Uuid> topics;
   for (const auto& request_topic : request.topics) {
+    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     const StoredTopicView name(request_topic.name);
-    auto& of_topic = deletions.emplace_back();
-    of_topic.reserve(request_topic.partitions.size());
+    auto& of_topic = response.topics.emplace_back();
+    of_topic.name = request_topic.name;
+    of_topic.partitions.reserve(request_topic.partitions.size());
     const bool is_protected = !is_repartition_topic(name.name) && ctx.image().topics.find(name) != nullptr &&
                               protection_of(ctx.image(), name.name);
     for (const auto& request_partition : request_topic.partitions) {
       if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
       const auto key = find_partition(ctx.image().topics.find(name), request_partition.partition_index);
-      Deletion& deletion = of_topic.emplace_back();
-      deletion.offset = Offset{request_partition.offset};
-      deletion.result.partition_index = request_partition.partition_index;
-      deletion.result.low_watermark = -1;
-      deletion.result.error_code = admit(ctx, name, key);
-      if (deletion.result.error_code == ErrorCode::NONE && is_protected)
-        deletion.result.error_code = ErrorCode::POLICY_VIOLATION;
-      if (deletion.result.error_code != ErrorCode::NONE) continue;
-      deletion.key = *key;
-      work.push_back(&deletion);
+      auto& result = of_topic.partitions.emplace_back();
+      result.partition_index = request_partition.partition_index;
+      result.low_watermark = -1;
+      result.error_code = admit(ctx, name, key);
+      if (result.error_code == ErrorCode::NONE && is_protected) result.error_code = ErrorCode::POLICY_VIOLATION;
+      if (result.error_code != ErrorCode::NONE) continue;
+      work.push_back(&deletions.emplace_back(Deletion{*key, Offset{request_partition.offset}, result}));
       topics.insert(key->topic_id);
     }
   }
@@ -88,13 +89,6 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
                      return delete_one(std::move(partition), deletion, noted_at, deadline);
                    });
 
-  Response response;
-  for (std::size_t i = 0; i < deletions.size(); ++i) {
-    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
-    auto& topic = response.topics.emplace_back();
-    topic.name = request.topics[i].name;
-    for (const Deletion& deletion : deletions[i]) topic.partitions.push_back(deletion.result);
-  }
   co_return response;
 }
 

@@ -28,29 +28,21 @@ using LogDirs = std::vector<LogManager::DirStatus>;
 struct HostedLog {
   std::string dir;
   std::string topic;
-  std::int32_t partition = 0;
-  std::int64_t size_bytes = 0;
-  std::int64_t offset_lag = 0;
-  bool is_future = false;
+  Response::DescribeLogDirsPartition description;
 };
 
 // By directory, then by topic.
-using LogsByDir = std::map<std::string, std::map<std::string, std::vector<HostedLog>>>;
-
-struct DirSpace {
-  std::string path;
-  Result<storage::FileSystemSpace> space;
-};
+using LogsByDir = std::map<std::string, std::map<std::string, std::vector<Response::DescribeLogDirsPartition>>>;
 
 Task<LogDirs> dirs_at_home(const LogManager& logs) { co_return logs.dirs(); }
 
 HostedLog described(const Partition& partition, const storage::Log& log, std::int64_t offset_lag, bool is_future) {
   return {LogManager::dir_of(log.directory()),
           partition.id().topic.name,
-          partition.id().key.partition.value,
-          static_cast<std::int64_t>(log.size_bytes()),
-          offset_lag,
-          is_future};
+          {.partition_index = partition.id().key.partition.value,
+           .partition_size = static_cast<std::int64_t>(log.size_bytes()),
+           .offset_lag = offset_lag,
+           .is_future_key = is_future}};
 }
 
 // Returns the partitions of the client's tenant by their shard, or no lists for the operator.
@@ -92,58 +84,38 @@ Task<std::vector<HostedLog>> logs_at_home(const ShardReplicas& replicas, const s
   co_return logs;
 }
 
-// The partitions that the request selects; null selects all of them.
-class Wanted {
- public:
-  explicit Wanted(const Request& request) : is_all_(!request.topics) {
-    if (is_all_) return;
-    for (const auto& topic : *request.topics)
-      for (const std::int32_t index : topic.partitions) partitions_.emplace(topic.topic, index);
-  }
-  bool contains(const HostedLog& log) const { return is_all_ || partitions_.contains({log.topic, log.partition}); }
-
- private:
-  bool is_all_;
-  std::set<std::pair<std::string, std::int32_t>> partitions_;
-};
+// Returns the partitions that the request selects.  Without a list it selects all of them, and the result is empty.
+std::set<std::pair<std::string_view, std::int32_t>> named_partitions(const Request& request) {
+  std::set<std::pair<std::string_view, std::int32_t>> named;
+  if (!request.topics) return named;
+  for (const auto& topic : *request.topics)
+    for (const std::int32_t index : topic.partitions) named.emplace(topic.topic, index);
+  return named;
+}
 
 Task<LogsByDir> wanted_logs(RequestContext& ctx, const Request& request) {
   if (request.topics && request.topics->empty()) co_return LogsByDir();
   HostedReplicas& replicas = ctx.services().get<BrokerServices>().replicas;
-  const Wanted wanted(request);
+  const auto named = named_partitions(request);
   const auto own = partitions_of_tenant(ctx, replicas);
   LogsByDir by_dir;
   for (std::size_t shard = 0; shard < replicas.shards().size(); ++shard) {
     const auto* const keys = own.empty() ? nullptr : &own[shard];
     const auto gather = [&replicas, shard, keys] { return logs_at_home(replicas.on(shard), keys); };
     std::vector<HostedLog> logs = co_await call(*replicas.shards()[shard], gather);
-    for (HostedLog& log : logs) {
+    for (const HostedLog& log : logs) {
       if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
-      if (wanted.contains(log)) by_dir[log.dir][log.topic].push_back(std::move(log));
+      if (!request.topics || named.contains({log.topic, log.description.partition_index}))
+        by_dir[log.dir][log.topic].push_back(log.description);
     }
   }
   co_return by_dir;
 }
 
-std::vector<DirSpace> measure(const LogDirs& dirs) {
-  std::vector<DirSpace> spaces;
-  for (const auto& dir : dirs) spaces.push_back({dir.path, storage::file_system_space(dir.path)});
+std::vector<Result<storage::FileSystemSpace>> measure(const LogDirs& dirs) {
+  std::vector<Result<storage::FileSystemSpace>> spaces;
+  for (const auto& dir : dirs) spaces.push_back(storage::file_system_space(dir.path));
   return spaces;
-}
-
-Task<void> write_logs(RequestContext& ctx, const std::map<std::string, std::vector<HostedLog>>& logs,
-                      Response::DescribeLogDirsResult& result) {
-  for (const auto& [name, partitions] : logs) {
-    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
-    auto& topic = result.topics.emplace_back();
-    topic.name = ctx.keep(name);
-    for (const HostedLog& log : partitions) {
-      topic.partitions.push_back({.partition_index = log.partition,
-                                  .partition_size = log.size_bytes,
-                                  .offset_lag = log.offset_lag,
-                                  .is_future_key = log.is_future});
-    }
-  }
 }
 
 }  // namespace
@@ -159,7 +131,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   const LogManager& manager = ctx.services().get<BrokerServices>().logs;
   const auto ask_dirs = [&manager] { return dirs_at_home(manager); };
   const LogDirs dirs = co_await call(*ctx.services().shards.front(), ask_dirs);
-  const LogsByDir logs = co_await wanted_logs(ctx, request);
+  LogsByDir logs = co_await wanted_logs(ctx, request);
   const auto measure_all = [&dirs] { return measure(dirs); };
   const auto spaces = co_await ctx.services().pool.run(measure_all);
 
@@ -167,14 +139,17 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   for (std::size_t i = 0; i < dirs.size(); ++i) {
     auto& result = response.results.emplace_back();
     result.log_dir = ctx.keep(std::filesystem::absolute(dirs[i].path).string());
-    if (!dirs[i].is_online || !spaces[i].space) {
+    if (!dirs[i].is_online || !spaces[i]) {
       result.error_code = ErrorCode::KAFKA_STORAGE_ERROR;
       continue;
     }
     result.is_cordoned = knows_cordons && dirs[i].is_cordoned;
-    result.total_bytes = spaces[i].space->total_bytes;
-    result.usable_bytes = spaces[i].space->usable_bytes;
-    if (const auto at = logs.find(dirs[i].path); at != logs.end()) co_await write_logs(ctx, at->second, result);
+    result.total_bytes = spaces[i]->total_bytes;
+    result.usable_bytes = spaces[i]->usable_bytes;
+    for (const auto& [name, partitions] : logs[dirs[i].path]) {
+      if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
+      result.topics.push_back({.name = ctx.keep(name), .partitions = partitions});
+    }
   }
   co_return response;
 }

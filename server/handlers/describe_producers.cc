@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <deque>
 #include <map>
 
 #include "server/broker/services/broker_services.h"
@@ -23,7 +24,7 @@ using Response = wire::DescribeProducersResponse;
 
 struct Lookup {
   PartitionKey key;
-  Response::PartitionResponse result;
+  Response::PartitionResponse& result;
   const Lookup* earlier = nullptr;  // The first lookup of the same partition.  Only that one is made.
 };
 
@@ -65,50 +66,33 @@ void repeat(ResponseMemory& memory, Lookup& lookup) {
   memory.add(kCopies * lookup.result.active_producers.size() * sizeof(Response::ProducerState), true);
 }
 
-Task<Response> respond(RequestContext& ctx, const Request& request, std::vector<std::vector<Lookup>>& lookups) {
-  ResponseMemory& memory = ResponseMemory::make(ctx);
-  for (std::vector<Lookup>& of_topic : lookups) {
-    for (Lookup& lookup : of_topic) {
-      if (lookup.earlier == nullptr) continue;
-      if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
-      repeat(memory, lookup);
-    }
-  }
-  Response response;
-  for (std::size_t i = 0; i < lookups.size(); ++i) {
-    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
-    auto& topic = response.topics.emplace_back();
-    topic.name = request.topics[i].name;
-    for (Lookup& lookup : lookups[i]) topic.partitions.push_back(std::move(lookup.result));
-  }
-  co_return response;
-}
-
 }  // namespace
 
 // DescribeProducers (API key 61): returns the idempotent and transactional producers that partitions have state of
 // (KIP-664).  Version 0.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
-  std::vector<std::vector<Lookup>> lookups;
+  Response response;
+  response.topics.reserve(request.topics.size());  // The lookups refer to the partitions of the topics.
+  std::deque<Lookup> lookups;
   std::vector<Lookup*> work;
   std::map<PartitionKey, const Lookup*> first_lookups;
   for (const auto& request_topic : request.topics) {
+    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     const StoredTopicView name(request_topic.name);
-    const ApiError problem = problem_with(ctx, name);
-    const std::string_view message = problem.message ? ctx.keep(*problem.message) : "";
-    auto& of_topic = lookups.emplace_back();
-    of_topic.reserve(request_topic.partition_indexes.size());
+    const ApiErrorView problem = ctx.keep_error(problem_with(ctx, name));
+    auto& of_topic = response.topics.emplace_back();
+    of_topic.name = request_topic.name;
+    of_topic.partitions.reserve(request_topic.partition_indexes.size());
     for (const std::int32_t index : request_topic.partition_indexes) {
       if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
-      Lookup& lookup = of_topic.emplace_back();
-      lookup.result.partition_index = index;
-      lookup.result.error_code = problem.code;
-      if (problem.message) lookup.result.error_message = message;
-      if (problem.failed()) continue;
+      auto& result = of_topic.partitions.emplace_back();
+      result.partition_index = index;
+      problem.set_in(result);
+      if (problem) continue;
       const auto key = find_partition(ctx.image().topics.find(name), index);
-      lookup.result.error_code = key ? ErrorCode::NONE : ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
+      result.error_code = key ? ErrorCode::NONE : ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
       if (!key) continue;
-      lookup.key = *key;
+      Lookup& lookup = lookups.emplace_back(Lookup{*key, result});
       const auto [first, is_new] = first_lookups.try_emplace(*key, &lookup);
       if (is_new) work.push_back(&lookup);
       if (!is_new) lookup.earlier = first->second;
@@ -116,7 +100,13 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   }
   co_await fan_out(ctx.services().get<BrokerServices>().replicas, std::move(work),
                    [](auto partition, Lookup& lookup) { return describe_one(std::move(partition), lookup); });
-  co_return co_await respond(ctx, request, lookups);
+  ResponseMemory& memory = ResponseMemory::make(ctx);
+  for (Lookup& lookup : lookups) {
+    if (lookup.earlier == nullptr) continue;
+    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
+    repeat(memory, lookup);
+  }
+  co_return response;
 }
 
 Api api() { return make_api<handle>(Listeners::broker); }

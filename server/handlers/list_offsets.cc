@@ -121,6 +121,7 @@ std::map<std::pair<std::string_view, std::int32_t>, int> count_partitions(const 
 // Versions 1-11.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
   Response response;
+  response.topics.reserve(request.topics.size());  // The lookups point into the topics and their partitions.
   std::vector<Lookup> lookups;
   const auto counts = count_partitions(request);
   const bool is_for_repair =
@@ -131,6 +132,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
     const TopicImage* topic = may_describe ? ctx.image().topics.find(name) : nullptr;
     auto& response_topic = response.topics.emplace_back();
     response_topic.name = request_topic.name;
+    response_topic.partitions.reserve(request_topic.partitions.size());
     for (const auto& requested : request_topic.partitions) {
       if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
       auto& result = response_topic.partitions.emplace_back();
@@ -142,23 +144,15 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
       } else if (!is_known_timestamp(requested.timestamp, ctx.api_version)) {
         result.error_code = ErrorCode::UNSUPPORTED_VERSION;
       } else if (const auto key = find_partition(topic, requested.partition_index)) {
-        lookups.push_back({*key, requested, nullptr});
+        lookups.push_back({*key, requested, &result});
       } else {
         result.error_code = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
       }
     }
   }
-  // The response has all its partitions now, so pointers to them stay valid.
-  auto next = lookups.begin();
   std::vector<Lookup*> work;
-  for (std::size_t i = 0; i < request.topics.size(); ++i) {
-    for (std::size_t j = 0; j < request.topics[i].partitions.size(); ++j) {
-      auto& result = response.topics[i].partitions[j];
-      if (result.error_code != ErrorCode::NONE) continue;
-      next->result = &result;
-      work.push_back(&*next++);
-    }
-  }
+  work.reserve(lookups.size());
+  for (Lookup& lookup : lookups) work.push_back(&lookup);
   Reading reading;
   reading.leader_only = request.replica_id != kDebuggingConsumer;
   if (request.replica_id == kConsumer) {

@@ -1,3 +1,5 @@
+#include <deque>
+
 #include "server/broker/services/broker_services.h"
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/fan_out.h"
@@ -19,7 +21,7 @@ using Response = wire::OffsetForLeaderEpochResponse;
 struct Lookup {
   PartitionKey key;
   Request::OffsetForLeaderPartition requested;
-  Response::EpochEndOffset result;
+  Response::EpochEndOffset& result;
 };
 
 Task<void> look_up(Result<std::shared_ptr<Partition>> partition, Lookup& lookup) {
@@ -44,40 +46,34 @@ Task<void> look_up(Result<std::shared_ptr<Partition>> partition, Lookup& lookup)
 // can detect that its records were truncated (KIP-320).  Versions 2-4.
 Task<Response> handle(RequestContext& ctx, const Request& request) {
   const bool is_broker = ctx.may_see(auth::Operation::CLUSTER_ACTION, auth::kCluster);
-  std::vector<std::vector<Lookup>> lookups;
+  Response response;
+  response.topics.reserve(request.topics.size());  // The lookups refer to the partitions of the topics.
+  std::deque<Lookup> lookups;
   std::vector<Lookup*> work;
   for (const auto& request_topic : request.topics) {
+    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     const StoredTopicView name(request_topic.topic);
     if (!is_broker) co_await load_topic_verdict(ctx, auth::Operation::DESCRIBE, name.name);
     const bool is_allowed = is_broker || ctx.may_access_topic(name);
     const TopicImage* topic = is_allowed ? ctx.image().topics.find(name) : nullptr;
-    auto& of_topic = lookups.emplace_back();
-    of_topic.reserve(request_topic.partitions.size());
+    auto& of_topic = response.topics.emplace_back();
+    of_topic.topic = request_topic.topic;
+    of_topic.partitions.reserve(request_topic.partitions.size());
     for (const auto& requested : request_topic.partitions) {
       if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
-      Lookup& lookup = of_topic.emplace_back();
-      lookup.requested = requested;
-      lookup.result.partition = requested.partition;
-      const auto key = find_partition(topic, requested.partition);
+      auto& result = of_topic.partitions.emplace_back();
+      result.partition = requested.partition;
       if (!is_allowed) {
-        lookup.result.error_code = ErrorCode::TOPIC_AUTHORIZATION_FAILED;
-      } else if (!key) {
-        lookup.result.error_code = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
+        result.error_code = ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+      } else if (const auto key = find_partition(topic, requested.partition)) {
+        work.push_back(&lookups.emplace_back(Lookup{*key, requested, result}));
       } else {
-        lookup.key = *key;
-        work.push_back(&lookup);
+        result.error_code = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
       }
     }
   }
   co_await fan_out(ctx.services().get<BrokerServices>().replicas, std::move(work), look_up);
 
-  Response response;
-  for (std::size_t i = 0; i < lookups.size(); ++i) {
-    if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
-    auto& topic = response.topics.emplace_back();
-    topic.topic = request.topics[i].topic;
-    for (const Lookup& lookup : lookups[i]) topic.partitions.push_back(lookup.result);
-  }
   co_return response;
 }
 
