@@ -1,7 +1,6 @@
 #include "server/request/authorizers/authorizer_settings.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 #include <re2/re2.h>
@@ -11,6 +10,7 @@
 #include "server/config/files/config_text.h"
 #include "server/config/listeners/sasl_strimzi.h"
 #include "server/config/listeners/strimzi_options.h"
+#include "wire/base/java_integer.h"
 
 namespace muir::server {
 namespace {
@@ -39,10 +39,9 @@ class OpaKeys {
   std::int32_t count(const std::string& name, std::int32_t value) {
     const auto digits = text(name);
     if (!digits) return value;
-    const char* const end = digits->data() + digits->size();
-    const auto read = std::from_chars(digits->data(), end, value);
-    if (read.ec != std::errc() || read.ptr != end || value < 0) reject(name, "must be from 0 to 2147483647");
-    return value;
+    const auto number = parse_non_negative<std::int32_t>(*digits);
+    if (!number) reject(name, "must be from 0 to 2147483647");
+    return number.value_or(value);
   }
 
   void reject(std::string_view name, std::string_view why) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <boost/algorithm/string/replace.hpp>
 #include <fmt/format.h>
 #include <re2/re2.h>
 
@@ -19,15 +20,6 @@ constexpr std::string_view kLastLettersOfIds = "AQgw";  // The last letter of 16
 
 // Smaller numbers are too often counts or partitions.  They count as node ids only after the word "broker" or "node".
 constexpr std::int32_t kUnmistakableNodeIdMin = 100'000;
-
-std::string replace_all(std::string_view text, std::string_view from, std::string_view to) {
-  std::string result;
-  for (std::size_t at = text.find(from); at != std::string_view::npos; at = text.find(from)) {
-    result.append(text.substr(0, at)).append(to);
-    text.remove_prefix(at + from.size());
-  }
-  return result.append(text);
-}
 
 bool ends_with_word_for_node(std::string_view text) {
   return text.ends_with("roker ") || text.ends_with("node ") || text.ends_with("Node ") || text.ends_with("roker id ");
@@ -114,14 +106,15 @@ std::string to_client_message(TranslationState& state, std::string_view message)
   remove_names_of_operator(text);
   remove_foreign_collisions(state.tenant(), text);
   for (const auto& [stored, original] : state.patterns) {
-    if (stored.ends_with(kPatternTooCostly)) text = replace_all(text, "missing closing )", kPatternTooCostly);
-    text = replace_all(text, stored, original);
+    if (stored.ends_with(kPatternTooCostly)) boost::replace_all(text, "missing closing )", kPatternTooCostly);
+    boost::replace_all(text, stored, original);
   }
   replace_topic_ids(state, text);
   const std::string& prefix = state.tenant().prefix();
-  text = replace_all(text, fmt::format("allowed length {}", kTopicNameBytesMax),
+  boost::replace_all(text, fmt::format("allowed length {}", kTopicNameBytesMax),
                      fmt::format("allowed length {}", kTopicNameBytesMax - prefix.size()));
-  return with_node_numbers(state, replace_all(text, prefix, ""));
+  boost::replace_all(text, prefix, "");
+  return with_node_numbers(state, text);
 }
 
 }  // namespace muir::server
