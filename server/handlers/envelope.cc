@@ -68,8 +68,8 @@ Task<Response> handle(RequestContext& ctx, const wire::EnvelopeRequest& request)
   if (!begun) co_return Response{.error_code = ErrorCode::INVALID_REQUEST};
   PendingResponse serving = std::move(*begun);
   auto served = co_await serving;
-  if (session->must_be_sent_again)
-    co_return Response{.error_code = ErrorCode::NOT_CONTROLLER};  // The broker does that.
+  if (session->must_be_sent_again)  // The broker does that.
+    co_return Response{.error_code = ErrorCode::NOT_CONTROLLER};
   if (!served) co_return Response{.error_code = ErrorCode::INVALID_REQUEST};
   const auto bytes = std::make_shared<const OwnedBytes>(served->writer.take());
   ctx.keep_alive(bytes);

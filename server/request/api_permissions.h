@@ -3,8 +3,9 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 
-#include "auth/acl/authorizer.h"
+#include "auth/acl/operation.h"
 #include "server/metadata/image/config_resource.h"
 #include "wire/codec/error_code.h"
 #include "wire/schema/api_key.h"

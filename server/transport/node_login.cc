@@ -162,7 +162,8 @@ Task<NodeResult<Instant>> log_in(LoginChannel& channel, const ClientLogin& login
   if (!done) co_return done.error();
   const std::chrono::milliseconds lifetime = std::min(exchange.session_lifetime(), kLifetimeMax);
   if (lifetime.count() <= 0) co_return Instant::max();
-  co_return began + lifetime* kRenewalPercent / 100;
+  const auto until_renewal = lifetime * kRenewalPercent / 100;
+  co_return began + until_renewal;
 }
 
 }  // namespace muir::server
