@@ -9,11 +9,8 @@
 #include <fmt/format.h>
 
 #include "server/errors/handler_errc.h"
-#include "server/proxy/access/request_access.h"
-#include "server/proxy/access_calls.h"
+#include "server/proxy/access/api_check.h"
 #include "server/proxy/address_rewrite.h"
-#include "server/proxy/any_field.h"
-#include "server/proxy/client_hosts.h"
 #include "server/proxy/gated_request.h"
 #include "server/proxy/proxied_client.h"
 #include "server/request/large_request.h"
@@ -27,6 +24,7 @@
 #include "server/tenancy/tenant/unknown_tags.h"
 #include "server/transport/request_frame.h"
 #include "wire/codec/any_message.h"
+#include "wire/codec/interpreter.h"
 #include "wire/codec/reader.h"
 #include "wire/codec/valid_text.h"
 #include "wire/codec/version_codec.h"
@@ -41,8 +39,6 @@ using wire::ApiKey;
 
 // Records are only copied, so a message that has them is worth a hop to the thread pool at a larger size than others.
 constexpr std::size_t kSmallRecordsBytesMax = 4 << 20;
-
-bool is_fetch(ApiKey api) { return api == ApiKey::FETCH || api == ApiKey::SHARE_FETCH; }
 
 // Returns whether a Produce request has a response, by its first fields.  Versions 0 to 2 begin with acks.
 Result<bool> expects_response(ByteView body, std::int16_t version) {
@@ -90,6 +86,39 @@ void report_unlisted(const Session& session, NodeId node) {
             field("listener", session.listener_name), field("not_logged_before", limiter.left_out()));
 }
 
+// Sends the requests that the authorization of one client request needs, and keeps their responses.
+// Owner: that request.
+class AccessCalls final : public AccessServices {
+ public:
+  // The client has a connection.  Both arguments outlive this object.
+  AccessCalls(RequestContext& ctx, ProxiedClient& client) : ctx_(ctx), client_(client), route_(client.route()) {}
+
+  Task<Result<>> call(NodeId node, std::int16_t version, const wire::AnyMessage& request,
+                      wire::AnyMessage& response) override {
+    const auto encode = [&request, version](wire::Writer& writer) {
+      return wire::encode(request.table(), writer, version, request.get());
+    };
+    auto received =
+        co_await client_.exchange(node, static_cast<wire::ApiKey>(request.table().api_key), version, encode);
+    if (!received) co_return received.error();
+    wire::Reader reader(received->body, ctx_.decoded_bytes_max());
+    const auto decoded = wire::decode(response.table(), reader, version, response.get());
+    // The response counts as a part of the request from now on.  Otherwise the next response could wait for its memory.
+    ctx_.decoded(received->frame.bytes.size() + reader.memory_taken());
+    responses_.push_back(std::move(received->frame.memory));
+    co_return decoded;
+  }
+
+  ClusterMemory& cluster_memory() override { return *route_->memory; }
+  WithheldPartitions& withheld_partitions() override { return client_.withheld_partitions(); }
+
+ private:
+  RequestContext& ctx_;
+  ProxiedClient& client_;
+  const RoutePtr route_;
+  std::vector<BufferRef> responses_;
+};
+
 // One request on its way to the broker, and its response on the way back.  The context outlives it.
 class ForwardedRequest {
  public:
@@ -121,7 +150,7 @@ class ForwardedRequest {
   bool has_tenant() const { return names_.is_needed(); }
   bool is_produce() const { return ctx_.api_key == ApiKey::PRODUCE; }
   bool is_large_message(std::size_t bytes) const {
-    return bytes > (is_produce() || is_fetch(ctx_.api_key) ? kSmallRecordsBytesMax : kSmallBodyBytesMax);
+    return bytes > (is_produce() || fetches_records(ctx_.api_key) ? kSmallRecordsBytesMax : kSmallBodyBytesMax);
   }
   ByteView request_frame() const { return {body_.data() + body_.size() - ctx_.request_bytes, ctx_.request_bytes}; }
   std::int64_t fetch_limit() const;
@@ -158,10 +187,10 @@ class ForwardedRequest {
 
   std::optional<wire::AnyMessage> request_;  // Nothing if the original bytes are sent.
   wire::ReplacedTexts replaced_;
-  std::size_t decoded_bytes_ = 0;  // The memory of the message that was decoded last.
-  std::optional<AccessCalls> calls_;
-  std::optional<RequestAccess> access_;  // Nothing if the client has no tenant, and the proxy no authorizer.
-  UpstreamConnection::DuePtr due_;       // Null if no response comes from the broker.
+  std::size_t decoded_bytes_ = 0;     // The memory of the message that was decoded last.
+  std::optional<AccessCalls> calls_;  // Nothing if the client has no tenant, and the proxy no authorizer.
+  std::unique_ptr<ApiCheck> access_;  // Null without calls_, and before the request is decoded.
+  UpstreamConnection::DuePtr due_;    // Null if no response comes from the broker.
 
   UpstreamResponse received_;
   RewrittenAddresses addresses_;
@@ -181,7 +210,7 @@ Task<Result<>> ForwardedRequest::run(bool is_large, Work work) {
 
 // Returns the size to which the client's quota limits the response, or 0 if it does not.
 std::int64_t ForwardedRequest::fetch_limit() const {
-  if (!is_fetch(ctx_.api_key)) return 0;
+  if (!fetches_records(ctx_.api_key)) return 0;
   const std::int64_t bytes = fetch_bytes_max(ctx_);
   return bytes < std::numeric_limits<std::int32_t>::max() ? std::max<std::int64_t>(bytes, 1) : 0;
 }
@@ -211,8 +240,8 @@ Task<Result<>> ForwardedRequest::prepare_request() {
   };
   const auto translated = co_await run(is_large && !is_produce(), to_stored);
   if (const std::int64_t limit = fetch_limit(); limit > 0) {
-    auto* const max_bytes = find_field<std::int32_t>(*request.table().body, version_, request.get(), "max_bytes");
-    if (max_bytes != nullptr) *max_bytes = std::min(*max_bytes, static_cast<std::int32_t>(limit));
+    const MessagePart top(request, version_);
+    if (const auto max_bytes = top.number("max_bytes")) top.set_number("max_bytes", std::min(*max_bytes, limit));
   }
   co_return translated;
 }
@@ -237,7 +266,7 @@ void ForwardedRequest::begin() {
   route_ = client_.route();
   if (route_->is_linked && RequestActivity::needs_response(ctx_.api_key)) activity_.emplace();
   if (!has_response_) client_.note_silent_write();
-  if (RequestAccess::is_needed(ctx_)) access_.emplace(ctx_, calls_.emplace(ctx_, client_));
+  if (ApiCheck::is_needed(ctx_)) calls_.emplace(ctx_, client_);
 }
 
 Error ForwardedRequest::relay_failed(const NodeError& why) {
@@ -262,7 +291,7 @@ Task<Result<UpstreamConnection*>> ForwardedRequest::relay() {
     const auto sent = co_await relay.produce(*request_->as<wire::ProduceRequest>(), version_);
     if (!sent) connected = sent.error();
   } else if (relay_target_of(ctx_.api_key, has_response_) == RelayTarget::group_coordinator) {
-    const auto group = *find_field<std::string_view>(*request_->table().body, version_, request_->get(), "group_id");
+    const auto group = *MessagePart(*request_, version_).text("group_id");
     connected = co_await relay.connect_to_coordinator(group);
   } else {
     connected = co_await relay.connect(kNoNode);
@@ -309,11 +338,12 @@ Task<Result<>> ForwardedRequest::send() {
   if (!upstream) co_return upstream.error();
   OutgoingRequest outgoing{ctx_.api_key, ctx_.api_version, ctx_.correlation_id, has_response_, {}};
   wire::Writer writer;
-  if (access_ || is_relayed || fetch_limit() > 0) {
+  if (calls_ || is_relayed || fetch_limit() > 0) {
     auto prepared = co_await prepare_request();
     if (!prepared) co_return prepared;
+    if (calls_) access_ = ApiCheck::of(ctx_, *calls_, *request_);
     bool is_forwarded = true;
-    if (access_) is_forwarded = co_await access_->restrict(*request_);
+    if (access_) is_forwarded = co_await access_->restrict();
     if (!is_forwarded) co_return ok();
     if (is_relayed) upstream = co_await relay();
     if (!upstream) co_return upstream.error();
@@ -384,7 +414,7 @@ Task<Result<>> ForwardedRequest::receive() {
   if (!decoded) co_return malformed(decoded.error());
   received_.frame.lease.grow(static_cast<std::int64_t>(decoded_bytes_));
   if (addresses_.unlisted) report_unlisted(ctx_.session(), *addresses_.unlisted);
-  is_response_changed_ = addresses_.is_changed || access_.has_value();
+  is_response_changed_ = addresses_.is_changed || access_ != nullptr;
   if (access_) co_await access_->complete(*response_);
   co_return ok();
 }
@@ -400,16 +430,17 @@ Result<> ForwardedRequest::to_client() {
 // the fetch session, or acquired the records.
 Task<std::int32_t> ForwardedRequest::count_quotas() {
   if (is_produce()) return throttle_produce(ctx_, has_response_);
-  return is_fetch(ctx_.api_key) ? throttle_fetched(ctx_, received_.body.size()) : throttle_request(ctx_);
+  return fetches_records(ctx_.api_key) ? throttle_fetched(ctx_, received_.body.size()) : throttle_request(ctx_);
 }
 
 Result<> ForwardedRequest::set_throttle_time(std::int32_t throttle_time_ms) {
   if (!response_) {
     if (const auto decoded = decode_response(); !decoded) return decoded;
   }
-  auto* const field = find_field<std::int32_t>(*response_table_.body, version_, response_->get(), "throttle_time_ms");
-  if (field == nullptr || *field >= throttle_time_ms) return ok();
-  *field = throttle_time_ms;
+  const MessagePart top(*response_, version_);
+  const auto of_broker = top.number("throttle_time_ms");
+  if (!of_broker || *of_broker >= throttle_time_ms) return ok();
+  top.set_number("throttle_time_ms", throttle_time_ms);
   is_response_changed_ = true;
   return ok();
 }

@@ -1,6 +1,6 @@
 #include "server/proxy/proxy_apis.h"
 
-#include "server/proxy/access/request_access.h"
+#include "server/proxy/access/api_check.h"
 #include "server/proxy/forwarded_login.h"
 #include "server/proxy/forwarded_request.h"
 #include "server/proxy/forwarded_versions.h"
@@ -20,7 +20,7 @@ Api api_of(const wire::MessageTable& request) {
           .begin = begin_forwarding};
   if (api.key == API_VERSIONS) api.begin = begin_api_versions;
   if (api.key == SASL_HANDSHAKE || api.key == SASL_AUTHENTICATE) api.begin = begin_login;
-  api.before_authentication = api.begin != begin_forwarding;
+  api.before_authentication = is_part_of_login(api.key);
   return api;
 }
 
@@ -34,7 +34,7 @@ std::vector<Api> proxy_apis(ProxyClients clients) {
   }
   if (clients == ProxyClients::unchecked) return apis;
   const bool has_tenant = clients == ProxyClients::of_tenants;
-  std::erase_if(apis, [has_tenant](const Api& api) { return !RequestAccess::is_offered(api.key, has_tenant); });
+  std::erase_if(apis, [has_tenant](const Api& api) { return !ApiCheck::is_offered(api.key, has_tenant); });
   return apis;
 }
 

@@ -3,8 +3,11 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 
 #include "auth/acl/operation.h"
+#include "server/metadata/image/config_resource.h"
+#include "wire/codec/error_code.h"
 #include "wire/schema/api_key.h"
 
 namespace muir::server {
@@ -59,5 +62,31 @@ inline const ApiRow& api_row(wire::ApiKey api) {
 
 inline const ApiPermissions& permissions_of(wire::ApiKey api) { return api_row(api).permissions; }
 inline bool changes_metadata(wire::ApiKey api) { return api_row(api).effect >= RequestEffect::metadata_write; }
+inline bool fetches_records(wire::ApiKey api) { return api == wire::ApiKey::FETCH || api == wire::ApiKey::SHARE_FETCH; }
+
+inline bool is_part_of_login(wire::ApiKey api) {
+  return api == wire::ApiKey::API_VERSIONS || api == wire::ApiKey::SASL_HANDSHAKE ||
+         api == wire::ApiKey::SASL_AUTHENTICATE;
+}
+
+// Returns the resource on which ApiPermissions::configs is needed for the settings of this type and name.
+inline auth::Resource resource_of_settings(ConfigResourceType type, std::string_view name) {
+  if (type == ConfigResourceType::TOPIC) return {auth::ResourceType::TOPIC, name};
+  if (type == ConfigResourceType::GROUP) return {auth::ResourceType::GROUP, name};
+  return auth::kCluster;
+}
+
+inline wire::ErrorCode authorization_error(auth::ResourceType type) {
+  switch (type) {
+    case auth::ResourceType::TOPIC:
+      return wire::ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+    case auth::ResourceType::GROUP:
+      return wire::ErrorCode::GROUP_AUTHORIZATION_FAILED;
+    case auth::ResourceType::TRANSACTIONAL_ID:
+      return wire::ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+    default:
+      return wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
+  }
+}
 
 }  // namespace muir::server

@@ -4,7 +4,6 @@
 #include <string_view>
 
 #include "server/request/request_context.h"
-#include "server/request/tenant_changes.h"
 #include "server/tenancy/quota/client_throttle.h"
 #include "server/tenancy/quota/tenant_scheduler.h"
 #include "wire/base/task.h"
@@ -31,8 +30,6 @@ inline bool needs_no_wait(const Session& session, wire::ApiKey api) {
 // Finds the quotas of the request, and waits until it may begin.  The connection is not read meanwhile.  Returns why
 // the connection must be closed instead, or an empty text.
 Task<std::string_view> wait_for_capacity(RequestContext& ctx, ByteView body);
-
-inline bool fetches_records(wire::ApiKey api) { return api == wire::ApiKey::FETCH || api == wire::ApiKey::SHARE_FETCH; }
 
 // Counts a request that begins now, and chooses the account for its CPU time.
 inline void count_for_tenant(RequestContext& ctx) {

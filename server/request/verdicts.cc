@@ -70,9 +70,7 @@ class NamedChecks final : public wire::EntityVisitor {
 
   void add_config_resource(std::int64_t number, std::string_view name) {
     const ConfigResourceType type = config_resource_type_of(static_cast<std::int8_t>(number));
-    if (type == ConfigResourceType::TOPIC) return add(table_.configs, {ResourceType::TOPIC, name});
-    if (type == ConfigResourceType::GROUP) return add(table_.configs, {ResourceType::GROUP, name});
-    add(table_.configs, auth::kCluster);
+    add(table_.configs, resource_of_settings(type, name));
     if (table_.configs != Operation::ALTER_CONFIGS) return;
     if (type == ConfigResourceType::BROKER_LOGGER && is_on_controller_) add(Operation::CLUSTER_ACTION, auth::kCluster);
     if (number == kConnectionResourceType) add(Operation::ALTER, auth::kCluster);
@@ -86,11 +84,6 @@ class NamedChecks final : public wire::EntityVisitor {
   const TopicsImage* topics_ = nullptr;  // Null if no topic is checked.
   std::vector<Check> checks_;
 };
-
-bool is_part_of_login(wire::ApiKey api) {
-  return api == wire::ApiKey::API_VERSIONS || api == wire::ApiKey::SASL_HANDSHAKE ||
-         api == wire::ApiKey::SASL_AUTHENTICATE;
-}
 
 Task<void> load_each_operation(Verdicts& verdicts, auth::Resource resource) {
   const std::int32_t supported = auth::supported_operations(resource.type);

@@ -9,6 +9,8 @@
 #include "server/errors/api_error.h"
 #include "server/proxy/access/upstream_lookup.h"
 #include "server/request/large_request.h"
+#include "server/request/request_audit.h"
+#include "server/request/services.h"
 #include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/registry.h"
 
@@ -24,24 +26,21 @@ using wire::ErrorCode;
 // The value of an authorized_operations field that the client has not requested.
 constexpr std::int32_t kOperationsOmitted = std::numeric_limits<std::int32_t>::min();
 
-ErrorCode authorization_error(ResourceType type) {
-  switch (type) {
-    case ResourceType::TOPIC:
-      return ErrorCode::TOPIC_AUTHORIZATION_FAILED;
-    case ResourceType::GROUP:
-      return ErrorCode::GROUP_AUTHORIZATION_FAILED;
-    case ResourceType::TRANSACTIONAL_ID:
-      return ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
-    default:
-      return ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
-  }
-}
-
 bool has_operations(const MessagePart& part, std::string_view field) {
   return part.number(field).value_or(kOperationsOmitted) != kOperationsOmitted;
 }
 
 }  // namespace
+
+bool ApiCheck::is_needed(RequestContext& ctx) {
+  if (fetches_records(ctx.api_key) && is_staff(ctx)) return true;  // The audit log needs the names of its topics.
+  return ctx.session().tenant != nullptr || ctx.services().authorizer.is_configured();
+}
+
+std::unique_ptr<ApiCheck> ApiCheck::of(RequestContext& ctx, AccessServices& services, AnyMessage& request) {
+  const CheckedRequest checked{ctx, services, api_rule(ctx.api_key), request};
+  return checked.rule.check != nullptr ? (*checked.rule.check)(checked) : make_check<ApiCheck>(checked);
+}
 
 Task<bool> ApiCheck::restrict() {
   ApiErrorView why = check_audience();
@@ -161,11 +160,6 @@ ApiErrorView ApiCheck::denial(ErrorCode error) {
   if (rule_.wording == Wording::none) return {error};
   if (rule_.wording == Wording::of_error) return explained(error);
   return {error, ctx_.keep(fmt::format("Request needs {} permission.", name(permissions_.cluster)))};
-}
-
-ApiErrorView ApiCheck::explained(ErrorCode error) {
-  auto message = ApiError::with_default_message(error).message;
-  return message ? ApiErrorView{error, ctx_.keep(std::move(*message))} : ApiErrorView{error};
 }
 
 bool ApiCheck::may_by_cluster() {
