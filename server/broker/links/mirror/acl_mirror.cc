@@ -103,10 +103,7 @@ Task<LinkResult<>> remove_acls(MirrorPass& pass, const MirrorEdits& edits) {
                                .operation = acl.operation,
                                .permission_type = acl.permission_type});
   }
-  wire::DeleteAclsResponse response;
-  const auto reply = co_await decide_in_scope(pass, ControllerMessages(request, response));
-  if (!reply) co_return reply.error();
-  co_return first_refusal(response.filter_results);
+  co_return co_await write_in_scope(pass, request, &wire::DeleteAclsResponse::filter_results);
 }
 
 std::optional<Restriction> find_acl_restriction(const MirrorKey& key, const std::optional<std::string>& value) {
@@ -182,10 +179,7 @@ Task<LinkResult<>> write_acls(MirrorPass& pass, const MirrorEdits& edits) {
   if (!edits.begin()->second) co_return co_await remove_acls(pass, edits);
   wire::CreateAclsRequest request;
   for (const auto& [key, unused] : edits) request.creations.push_back(creation_of(key));
-  wire::CreateAclsResponse response;
-  const auto reply = co_await decide_in_scope(pass, ControllerMessages(request, response));
-  if (!reply) co_return reply.error();
-  co_return first_refusal(response.results);
+  co_return co_await write_in_scope(pass, request, &wire::CreateAclsResponse::results);
 }
 
 }  // namespace muir::server

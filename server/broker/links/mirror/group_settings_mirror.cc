@@ -17,16 +17,8 @@ namespace {
 
 constexpr auto kGroupResource = static_cast<std::int8_t>(ConfigResourceType::GROUP);
 
-// A key of an item has the stored name of a group and the name of a setting.
 Task<LinkResult<>> write_group_settings(MirrorPass& pass, const MirrorEdits& edits) {
-  wire::IncrementalAlterConfigsRequest request;
-  for (const auto& [key, value] : edits) {
-    if (request.resources.empty() || request.resources.back().resource_name != key[0])
-      request.resources.push_back({.resource_type = kGroupResource, .resource_name = key[0]});
-    const auto operation = value ? SettingChange::Operation::SET : SettingChange::Operation::DELETE;
-    request.resources.back().configs.push_back(
-        {.name = key[1], .config_operation = static_cast<std::int8_t>(operation), .value = value});
-  }
+  const auto request = settings_request(ConfigResourceType::GROUP, edits);
   if (pass.tenant && edits.begin()->second) {
     std::int64_t bytes = 0;
     for (const auto& group : request.resources)
@@ -34,10 +26,7 @@ Task<LinkResult<>> write_group_settings(MirrorPass& pass, const MirrorEdits& edi
     MetadataAllowance allowance(*pass.tenant, [&pass] { return pass.context.image(); });
     if (const auto refusal = allowance.take(TopicCounts(), bytes)) co_return LinkError{refusal->message, true};
   }
-  wire::IncrementalAlterConfigsResponse response;
-  const auto reply = co_await decide_in_scope(pass, ControllerMessages(request, response));
-  if (!reply) co_return reply.error();
-  co_return first_refusal(response.responses);
+  co_return co_await write_in_scope(pass, request, &wire::IncrementalAlterConfigsResponse::responses);
 }
 
 // Returns the settings for a group here.  If they cannot be read or used, those that it has stay.

@@ -8,6 +8,7 @@
 #include "server/broker/tenants/tenant_store.h"
 #include "server/metadata/links/link_configs.h"
 #include "server/runtime/log.h"
+#include "server/tenancy/tenant/setting_changes.h"
 
 namespace muir::server {
 namespace {
@@ -138,6 +139,18 @@ Task<LinkResult<>> ItemMirror::apply(MirrorWriter write, FindRestriction find_re
   pass_.report(done.error().is_unsupported ? LinkSeverity::warning : LinkSeverity::error, "refused", plural_,
                fmt::format("Failed to copy the {}: {}", plural_, done.error().message));
   co_return LinkResult<>();
+}
+
+wire::IncrementalAlterConfigsRequest settings_request(ConfigResourceType type, const MirrorEdits& edits) {
+  wire::IncrementalAlterConfigsRequest request;
+  for (const auto& [key, value] : edits) {
+    if (request.resources.empty() || request.resources.back().resource_name != key[0])
+      request.resources.push_back({.resource_type = static_cast<std::int8_t>(type), .resource_name = key[0]});
+    const auto operation = value ? SettingChange::Operation::SET : SettingChange::Operation::DELETE;
+    request.resources.back().configs.push_back(
+        {.name = key[1], .config_operation = static_cast<std::int8_t>(operation), .value = value});
+  }
+  return request;
 }
 
 MetadataImagePtr access_of_scope(const MirrorPass& pass) {

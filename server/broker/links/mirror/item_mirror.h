@@ -8,6 +8,7 @@
 #include "auth/acl/acl.h"
 #include "server/broker/links/mirror/mirror_pass.h"
 #include "server/kraft/channel/controller_channel.h"
+#include "wire/schema/incremental_alter_configs_request.h"
 
 // ACLs, quotas, settings of groups and the records of a moving tenant follow the source in the same way.  The metadata
 // has a hash of each item that a link has created, so that the link changes and removes only these.
@@ -66,19 +67,25 @@ MetadataImagePtr access_of_scope(const MirrorPass& pass);
 // Sends a request to the controller.  The ACLs and quotas of a tenant go to its store instead.
 Task<LinkResult<ControllerReply>> decide_in_scope(MirrorPass& pass, ControllerMessages messages);
 
-// Returns the first error in a list of results.
-template <class Results>
-LinkResult<> first_refusal(const Results& results) {
-  for (const auto& one : results) {
+// Does the same, and fails with the first error among the `results` of the response.  `request` outlives the call.
+template <class Request, class Response, class Results>
+Task<LinkResult<>> write_in_scope(MirrorPass& pass, const Request& request, Results Response::* results) {
+  Response response;
+  const auto reply = co_await decide_in_scope(pass, ControllerMessages(request, response));
+  if (!reply) co_return reply.error();
+  for (const auto& one : response.*results) {
     if (one.error_code == wire::ErrorCode::NONE) continue;
     std::string message(wire::name(one.error_code));
     message.append(" ").append(one.error_message.value_or(""));
     const bool is_passing =
         one.error_code == wire::ErrorCode::REQUEST_TIMED_OUT || one.error_code == wire::ErrorCode::NOT_CONTROLLER;
-    return LinkError{printable_source_text(message), !is_passing};
+    co_return LinkError{printable_source_text(message), !is_passing};
   }
-  return {};
+  co_return LinkResult<>();
 }
+
+// A key of `edits` has the stored name of a topic or group, and the name of a setting.  The request views them.
+wire::IncrementalAlterConfigsRequest settings_request(ConfigResourceType type, const MirrorEdits& edits);
 
 Task<LinkResult<>> write_acls(MirrorPass& pass, const MirrorEdits& edits);
 Task<LinkResult<>> write_quotas(MirrorPass& pass, const MirrorEdits& edits);

@@ -109,10 +109,7 @@ Task<LinkResult<>> mirror_quotas(MirrorPass& pass) {
 
 Task<LinkResult<>> write_quotas(MirrorPass& pass, const MirrorEdits& edits) {
   const wire::AlterClientQuotasRequest request = quota_request(edits);
-  wire::AlterClientQuotasResponse response;
-  const auto reply = co_await decide_in_scope(pass, ControllerMessages(request, response));
-  if (!reply) co_return reply.error();
-  co_return first_refusal(response.entries);
+  co_return co_await write_in_scope(pass, request, &wire::AlterClientQuotasResponse::entries);
 }
 
 }  // namespace muir::server

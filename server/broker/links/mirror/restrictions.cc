@@ -6,7 +6,6 @@
 #include "server/broker/links/mirror/moving_tenant.h"
 #include "server/metadata/image/config_resource.h"
 #include "server/runtime/log.h"
-#include "wire/schema/incremental_alter_configs_request.h"
 #include "wire/schema/incremental_alter_configs_response.h"
 
 namespace muir::server {
@@ -14,21 +13,9 @@ namespace {
 
 constexpr std::size_t kUndonePerRequest = 500;
 
-// A key has the names of the topic and of the setting.
 Task<LinkResult<>> write_topic_settings(MirrorPass& pass, const MirrorEdits& edits) {
-  constexpr std::int8_t kSet = 0, kDelete = 1;
-  wire::IncrementalAlterConfigsRequest request;
-  for (const auto& [key, value] : edits) {
-    if (request.resources.empty() || request.resources.back().resource_name != key[0])
-      request.resources.push_back(
-          {.resource_type = static_cast<std::int8_t>(ConfigResourceType::TOPIC), .resource_name = key[0]});
-    request.resources.back().configs.push_back(
-        {.name = key[1], .config_operation = value ? kSet : kDelete, .value = value});
-  }
-  wire::IncrementalAlterConfigsResponse response;
-  const auto reply = co_await decide_in_scope(pass, ControllerMessages(request, response));
-  if (!reply) co_return reply.error();
-  co_return first_refusal(response.responses);
+  const auto request = settings_request(ConfigResourceType::TOPIC, edits);
+  co_return co_await write_in_scope(pass, request, &wire::IncrementalAlterConfigsResponse::responses);
 }
 
 }  // namespace
