@@ -4,9 +4,6 @@
 
 #include "server/broker/links/mirror/item_mirror.h"
 #include "server/broker/links/mirror/link_scope.h"
-#include "server/broker/links/mirror/moving_tenant.h"
-#include "server/broker/links/mirror/state_mirror.h"
-#include "server/broker/links/mirror/topic_mirror.h"
 #include "server/metadata/state/state_catalog.h"
 #include "server/runtime/log.h"
 #include "wire/base/task_group.h"
@@ -14,8 +11,8 @@
 namespace muir::server {
 namespace {
 
-Task<void> run_mirror_step(MirrorPass& pass, Task<LinkResult<>> (*step)(MirrorPass&)) {
-  const auto done = co_await step(pass);
+Task<void> run_mirror_step(MirrorPass& pass, Task<LinkResult<>> step) {
+  const auto done = co_await step;
   pass.note(done);
 }
 
@@ -42,17 +39,6 @@ LinkResult<> check_has_drilled_topic(const MirrorPass& pass) {
   return LinkError{"The source shows none of the copied topics."};
 }
 
-Task<void> run_state_step(MirrorPass& pass, StateMirror& state) {
-  const auto done = co_await state.run(pass);
-  pass.note(done);
-}
-
-struct MirrorMemory {
-  std::optional<MovingTenant> tenant;
-  TopicMirror::Memory topics;
-  StateMirror state;
-};
-
 // ACLs come before the topics that they protect.
 Task<void> run_mirror_steps(MirrorPass& pass, MirrorMemory& memory) {
   const auto follows = [&pass](StateKind kind) {
@@ -61,15 +47,19 @@ Task<void> run_mirror_steps(MirrorPass& pass, MirrorMemory& memory) {
   if (pass.is_drilling()) pass.outcome = check_has_drilled_topic(pass);
   if (pass.outcome && follows(StateKind::tenant_access)) pass.outcome = co_await mirror_tenant(pass, memory.tenant);
   if (!pass.outcome) co_return;
-  if (follows(StateKind::topics)) co_await run_mirror_step(pass, mirror_deletions);
+  if (follows(StateKind::topics)) {
+    const auto deleted = co_await mirror_deletions(pass);
+    pass.note(deleted);
+  }
   if (pass.is_halted) co_return;
   TaskGroup steps;
   if (follows(StateKind::acls) && pass.settings.copies_acls && !pass.moves_tenant())
-    steps.spawn("ACLs", run_mirror_step(pass, mirror_acls));
+    steps.spawn("ACLs", run_mirror_step(pass, mirror_acls(pass)));
   if (follows(StateKind::quotas) && pass.settings.copies_quotas && !pass.moves_tenant())
-    steps.spawn("quotas", run_mirror_step(pass, mirror_quotas));
-  if (follows(StateKind::group_settings)) steps.spawn("group settings", run_mirror_step(pass, mirror_group_settings));
-  if (follows(StateKind::protections)) steps.spawn("protections", run_state_step(pass, memory.state));
+    steps.spawn("quotas", run_mirror_step(pass, mirror_quotas(pass)));
+  if (follows(StateKind::group_settings))
+    steps.spawn("group settings", run_mirror_step(pass, mirror_group_settings(pass)));
+  if (follows(StateKind::protections)) steps.spawn("protections", run_mirror_step(pass, memory.state.run(pass)));
   co_await steps.close();
   if (!follows(StateKind::topics)) co_return;
   TopicMirror mirror(pass, memory.topics);
@@ -79,25 +69,16 @@ Task<void> run_mirror_steps(MirrorPass& pass, MirrorMemory& memory) {
 
 }  // namespace
 
-struct MetadataMirror::Memory {
-  MirrorMemory kept;
-};
-
 MetadataMirror::MetadataMirror(LinkContext& context, std::shared_ptr<SourceCluster> source,
                                RestrictionStore store_restrictions)
-    : context_(context),
-      source_(std::move(source)),
-      store_restrictions_(std::move(store_restrictions)),
-      memory_(std::make_unique<Memory>()) {}
-
-MetadataMirror::~MetadataMirror() = default;
+    : context_(context), source_(std::move(source)), store_restrictions_(std::move(store_restrictions)) {}
 
 Task<LinkResult<>> MetadataMirror::sync(LinkRecord link) {
   MirrorPass pass(context_, *source_, std::move(link), false);
   pass.store_restrictions = store_restrictions_;
   const auto begun = co_await pass.begin();
   if (!begun) co_return begun;
-  co_await run_mirror_steps(pass, memory_->kept);
+  co_await run_mirror_steps(pass, memory_);
   std::vector<std::string> problems;
   for (LinkFinding& finding : pass.findings)
     if (finding.severity == LinkSeverity::error) problems.push_back(std::move(finding.message));

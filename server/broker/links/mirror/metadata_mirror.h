@@ -5,19 +5,26 @@
 #include <vector>
 
 #include "server/broker/links/context/link_context.h"
+#include "server/broker/links/mirror/moving_tenant.h"
 #include "server/broker/links/mirror/restrictions.h"
+#include "server/broker/links/mirror/state_mirror.h"
+#include "server/broker/links/mirror/topic_mirror.h"
 #include "server/broker/links/source/source_cluster.h"
 
 namespace muir::server {
 
-struct MirrorPass;
+// The state that one pass leaves for the next.
+struct MirrorMemory {
+  std::optional<MovingTenant> tenant;
+  TopicMirror::Memory topics;
+  StateMirror state;
+};
 
 // Makes the topics, settings, ACLs and quotas in the scope of a link follow its source.
 // Owner: the link's driver, on the first shard.
 class MetadataMirror {
  public:
   MetadataMirror(LinkContext& context, std::shared_ptr<SourceCluster> source, RestrictionStore store_restrictions);
-  ~MetadataMirror();
 
   // Makes one complete pass, unless the link has left the phase of `link`.  In the phase `reversing`, topics that the
   // source has too become copies.  In a drill only access follows.  One call at a time.  Closing the source ends it
@@ -28,12 +35,10 @@ class MetadataMirror {
   const std::vector<std::string>& problems() const { return problems_; }
 
  private:
-  struct Memory;
-
   LinkContext& context_;
   const std::shared_ptr<SourceCluster> source_;
   const RestrictionStore store_restrictions_;
-  const std::unique_ptr<Memory> memory_;
+  MirrorMemory memory_;
   std::vector<std::string> problems_;
 };
 
