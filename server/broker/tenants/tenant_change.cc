@@ -171,15 +171,6 @@ ConfigResult<> add_credentials(const TenantChange& change, TenantRecords& record
   return {};
 }
 
-void add_differences(const std::string& name, const ConfigMap& before, const ConfigMap& after, TenantRecords& records) {
-  for (const auto& [key, value] : before)
-    if (!after.contains(key)) records.push_back(setting_record(name, key, std::nullopt));
-  for (const auto& [key, value] : after) {
-    const auto old = before.find(key);
-    if (old == before.end() || old->second != value) records.push_back(setting_record(name, key, value));
-  }
-}
-
 bool has_tiered_topic(const MetadataImage& cluster, const std::string& prefix) {
   return std::ranges::any_of(topics_with_prefix(cluster, prefix), [&](const TopicImage* topic) {
     return has_topic_setting(cluster, topic->name.name, "remote.storage.enable");
@@ -187,6 +178,15 @@ bool has_tiered_topic(const MetadataImage& cluster, const std::string& prefix) {
 }
 
 }  // namespace
+
+void add_differences(std::string_view tenant, std::string_view kind, const ConfigMap& before, const ConfigMap& after,
+                     TenantRecords& records) {
+  for (const auto& [id, value] : before)
+    if (!after.contains(id)) records.push_back({TenantKey{tenant, kind, id}.to_string(), std::nullopt});
+  for (const auto& [id, value] : after)
+    if (!before.contains(id) || before.at(id) != value)
+      records.push_back({TenantKey{tenant, kind, id}.to_string(), value});
+}
 
 ConfigResult<TenantRecords> decide_tenant_change(const TenantChange& change, const TenantTable& table,
                                                  const MetadataImage& cluster, const BrokerConfig& broker,
@@ -229,7 +229,7 @@ ConfigResult<TenantRecords> decide_tenant_change(const TenantChange& change, con
   if (!checked) return checked.error();
   // The rest of a deletion can wait for days for a stopped broker.
   if (is_deleted) std::erase_if(*after, [](const auto& setting) { return setting.first.starts_with("ssl.keystore."); });
-  add_differences(change.name, before, *after, records);
+  add_differences(change.name, TenantKey::kSetting, before, *after, records);
   return records;
 }
 

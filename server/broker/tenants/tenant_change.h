@@ -47,4 +47,8 @@ inline constexpr std::string_view kHiddenSetting = "[hidden]";
 // Returns what `muir tenant describe` shows of a tenant: its settings without the secret, and its usage.
 ConfigMap describe_tenant(const std::string& name, const TenantTable::Entry& entry, const MetadataImage& cluster);
 
+// Adds the records that turn `before` into `after`.  Both have the values of one kind of TenantKey, by id.
+void add_differences(std::string_view tenant, std::string_view kind, const ConfigMap& before, const ConfigMap& after,
+                     TenantRecords& records);
+
 }  // namespace muir::server

@@ -117,17 +117,6 @@ UsageFigures usage_at_source(const MovedTenant& moved, const std::string& cluste
   return total;
 }
 
-void add_access_differences(const std::string& name, const TenantTable::Entry* here, const ConfigMap& wanted,
-                            TenantRecords& records) {
-  const ConfigMap none;
-  const ConfigMap& existing = here == nullptr ? none : here->access_records;
-  const auto key_of = [&name](const std::string& id) { return TenantKey{name, TenantKey::kAccess, id}.to_string(); };
-  for (const auto& [id, value] : existing)
-    if (!wanted.contains(id)) records.push_back({key_of(id), std::nullopt});
-  for (const auto& [id, value] : wanted)
-    if (!existing.contains(id) || existing.at(id) != value) records.push_back({key_of(id), value});
-}
-
 void report_addresses(MirrorPass& pass, const MovedRecords& records) {
   for (const char* const key : kAddressSettings) {
     if (std::ranges::none_of(records.all(), [key](const auto& one) { return one.second.settings.contains(key); }))
@@ -285,6 +274,7 @@ Task<LinkResult<>> MovingTenant::mirror_one(MirrorPass& pass) {
 // One tenant that cannot be copied does not hold up the others.
 Task<LinkResult<>> MovingTenant::mirror_all(MirrorPass& pass) {
   constexpr std::size_t kTenantMicroseconds = 20;
+  static const ConfigMap kNoAccess;
   const auto salts = co_await pass.source.producer_id_salts();
   if (!salts) co_return salts.error();
   LinkResult<> done = co_await end_deleted(pass);
@@ -305,7 +295,7 @@ Task<LinkResult<>> MovingTenant::mirror_all(MirrorPass& pass) {
       }
     }
     const bool is_new = here == nullptr;
-    add_access_differences(name, here, moved.access, *records);
+    add_differences(name, TenantKey::kAccess, is_new ? kNoAccess : here->access_records, moved.access, *records);
     done = co_await follow_tenant_records(pass, std::move(*records));
     if (!done && is_new) co_return done;
     pass.note(done);
