@@ -80,9 +80,8 @@ Task<FollowerRebuilder::Outcome<Offset>> FollowerRebuilder::attempt(const Replic
   if (!segment) co_return segment.error();
   const TransferOwner owner = context_.broker.owner_of(view.partition.topic);
   const storage::SegmentAddress address{view.partition, *segment, owner.tenant};
-  storage::StoreResult<storage::SegmentEndState> state;
-  const auto call_store = [&] { state = context_.broker.store->end_state(address); };
-  co_await context_.transfer(pool_, owner, call_store);
+  const auto call_store = [&] { return context_.broker.store->end_state(address); };
+  auto state = co_await context_.transfer(pool_, owner, call_store);
   if (!state) co_return state.error().message;
   auto epochs = storage::LeaderEpochs::parse(state->leader_epochs);
   if (!epochs) co_return "the leader epochs of the segment are damaged: " + epochs.error().message();
@@ -106,9 +105,8 @@ Task<Result<OwnedBytes>> FollowerRebuilder::first_producers(ReplicaView view) {
   if (!piece) co_return storage::encode_producer_snapshot({});
   const TransferOwner owner = context_.broker.owner_of(view.partition.topic);
   const storage::SegmentAddress address{view.partition, *piece->segment, owner.tenant};
-  storage::StoreResult<OwnedBytes> snapshot;
-  const auto call_store = [&] { snapshot = producers_in(*context_.broker.store, address, view.history.local_start); };
-  co_await context_.transfer(pool_, owner, call_store);
+  const auto call_store = [&] { return producers_in(*context_.broker.store, address, view.history.local_start); };
+  auto snapshot = co_await context_.transfer(pool_, owner, call_store);
   if (snapshot) co_return std::move(*snapshot);
   context_.warn(Job::tiered_read, "Failed to read the producers of a remote segment", view.partition,
                 snapshot.error().message);

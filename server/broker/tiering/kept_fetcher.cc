@@ -21,7 +21,6 @@ struct Download {
   std::uint64_t size_bytes = 0;
   bool is_busy = false;
   bool is_done = false;
-  std::string error;
 };
 
 // After an unclean election, the segment of the later leader has the records that were in the log.
@@ -32,14 +31,14 @@ const storage::RemoteSegment* segment_with(const storage::RemoteSegments& segmen
 }
 
 // Appends the next batches.  Blocks.
-void download_some(storage::SegmentStore& store, storage::Disk& disk, const std::string& directory,
-                   Download& download) {
+storage::StoreResult<> download_some(storage::SegmentStore& store, storage::Disk& disk, const std::string& directory,
+                                     Download& download) {
   storage::RemoteRange range{download.next, download.address.segment.end_offset(), kFetchedBytesAtOnce, true};
   range.skips_decryption = true;
   const auto batches = store.read(download.address, range, false);
   download.is_busy = !batches && batches.error().kind == storage::StoreError::Kind::busy;
-  if (!batches && !download.is_busy) download.error = batches.error().message;
-  if (!batches) return;
+  if (download.is_busy) return {};
+  if (!batches) return batches.error();
   const ByteView bytes =
       batches->records.size_bytes == 0 ? ByteView() : storage::MemoryFile::bytes_of(batches->records);
   std::size_t size = 0;
@@ -63,7 +62,7 @@ void download_some(storage::SegmentStore& store, storage::Disk& disk, const std:
   if (done) done = download.file->write(download.size_bytes, std::span(&part, 1)).get();
   download.size_bytes += size;
   if (done && download.is_done) done = download.file->sync_data().get();
-  if (!done) download.error = done.error().message();
+  return done ? storage::StoreResult<>() : storage::StoreError{.message = done.error().message()};
 }
 
 }  // namespace
@@ -109,13 +108,13 @@ Task<std::string> KeptFetcher::fetch_all(storage::Disk& disk, const KeptFetch& f
     };
     const bool fits = co_await pool_.run(measure);
     if (!fits) co_return "the disk has no room for them";
-    const auto call_store = [&] { download_some(*context_.broker.store, disk, fetch.path, download); };
-    while (!download.is_done && download.error.empty()) {
-      co_await context_.transfer(pool_, owner, call_store);
+    const auto call_store = [&] { return download_some(*context_.broker.store, disk, fetch.path, download); };
+    while (!download.is_done) {
+      const auto downloaded = co_await context_.transfer(pool_, owner, call_store);
       if (download.is_busy) co_await context_.pauses.sleep(kBusyStorePause);
       if (context_.is_stopping) co_return "";
+      if (!downloaded) co_return downloaded.error().message;
     }
-    if (!download.error.empty()) co_return download.error;
     download.file.reset();
     const auto filled = co_await fill_kept_log(context_.broker.replicas, pool_, disk, fetch, download.wanted);
     if (!filled) co_return filled.error().message();

@@ -70,12 +70,11 @@ Task<Result<StoredRecords>> SegmentReader::read(ReplicaView view, RemoteQuery qu
     range.upper_bound = std::min(range.upper_bound, query.upper_bound);
     range.bytes_max = query.bytes_max;
     range.at_least_one_batch = query.at_least_one_batch;
-    storage::StoreResult<storage::RemoteBatches> batches;
     const auto call_store = [&] {
       const Troubles::Attempt attempt(Job::tiered_read, subject_of(view.partition));
-      batches = context_.broker.store->read(located->address, range, query.reads_committed);
+      return context_.broker.store->read(located->address, range, query.reads_committed);
     };
-    co_await context_.transfer(pool_, owner, call_store);
+    auto batches = co_await context_.transfer(pool_, owner, call_store);
     if (!batches && batches.error().kind == storage::StoreError::Kind::busy) break;
     if (!batches) co_return failed(view.partition, batches.error());
     troubles().clear(Job::tiered_read, subject_of(view.partition));
@@ -98,9 +97,8 @@ Task<Result<void>> SegmentReader::collect_aborted(const ReplicaView& view, Locat
   for (Offset from = first.range.from;;) {
     const Offset end = view.history.common_end(address.segment).value_or(from);
     if (from < end && !address.segment.is_txn_index_empty) {
-      storage::StoreResult<std::shared_ptr<const std::vector<storage::AbortedTxn>>> index;
-      const auto call_store = [&] { index = context_.broker.store->aborted(address); };
-      co_await context_.transfer(pool_, owner, call_store);
+      const auto call_store = [&] { return context_.broker.store->aborted(address); };
+      const auto index = co_await context_.transfer(pool_, owner, call_store);
       if (!index) co_return failed(view.partition, index.error());
       if (add_aborted(**index, from, end, found)) co_return ok();
     }
@@ -129,11 +127,10 @@ Task<Result<std::optional<storage::TimestampedOffset>>> SegmentReader::find(Repl
     const storage::SegmentAddress address{view.partition, *piece->segment, owner.tenant};
     const storage::RemoteRange range{
         .from = std::max(from, address.segment.start_offset), .upper_bound = piece->end, .cipher = view.cipher};
-    storage::StoreResult<std::optional<storage::RemoteTimestamp>> found;
     const auto call_store = [&] {
-      found = context_.broker.store->find(address, range, timestamp, view.config.decompression_limits());
+      return context_.broker.store->find(address, range, timestamp, view.config.decompression_limits());
     };
-    co_await context_.transfer(pool_, owner, call_store);
+    const auto found = co_await context_.transfer(pool_, owner, call_store);
     if (!found) co_return failed(view.partition, found.error());
     if (const auto& record = *found)
       co_return std::optional(storage::TimestampedOffset{record->timestamp, record->offset, record->leader_epoch});

@@ -158,13 +158,12 @@ Task<bool> SegmentRemover::remove_objects(storage::RemotePartition partition, st
   const TransferOwner owner = context_.broker.owner_of(partition.topic);
   const storage::SegmentAddress address{std::move(partition), std::move(segment), owner.tenant};
   context_.count(address.partition.topic, &TieringCounts::delete_requests);
-  storage::StoreResult<> removed;
   const auto call_store = [&] {
     const Troubles::Attempt attempt(Job::tiered_deletion, subject_of(address.partition));
-    removed = context_.broker.owned->check_owner();
-    if (removed) removed = context_.broker.store->remove(address);
+    const auto owned = context_.broker.owned->check_owner();
+    return owned ? context_.broker.store->remove(address) : owned;
   };
-  co_await context_.transfer(pool_, owner, call_store);
+  const auto removed = co_await context_.transfer(pool_, owner, call_store);
   if (removed) troubles().clear(Job::tiered_deletion, subject_of(address.partition));
   if (removed) co_return true;
   context_.count(address.partition.topic, &TieringCounts::delete_errors);

@@ -113,13 +113,12 @@ Task<bool> SegmentUploader::upload_next(TieredReplica& replica, TransferOwner ow
 // After a failure a small object goes first, so that an outage does not use up the space for the metadata.
 Task<bool> SegmentUploader::can_write(const TieredReplica& replica, TransferOwner owner) {
   OwnedStore& store = *context_.broker.owned;
-  storage::StoreResult<> checked;
   const auto check = [&] {
     const Troubles::Attempt attempt(Job::tiered_upload, subject_of(replica.partition));
     const auto claim = replica.repeats_upload ? store.claim() : std::nullopt;
-    checked = claim ? StateEntries().store(store, claim->folder(store.unchecked()) + "probe") : store.check_owner();
+    return claim ? StateEntries().store(store, claim->folder(store.unchecked()) + "probe") : store.check_owner();
   };
-  co_await context_.transfer(pool_, std::move(owner), check);
+  const auto checked = co_await context_.transfer(pool_, std::move(owner), check);
   if (checked || !replica.is_leader) co_return replica.is_leader.load();
   context_.count(replica.partition.topic, &TieringCounts::copy_errors);
   context_.warn(Job::tiered_upload, "Failed to upload a segment", replica.partition, checked.error().message);
@@ -151,7 +150,6 @@ Task<bool> SegmentUploader::upload(TieredReplica& replica, TransferOwner owner, 
     troubles().report(Job::tiered_upload, subject_of(address.partition), "failed to write to __remote_log_metadata");
   if (!is_started) co_return false;
   context_.count(topic, &TieringCounts::copy_requests);
-  storage::StoreResult<std::optional<OwnedBytes>> uploaded;
   const auto copy = [&] {
     std::optional<Troubles::Attempt> attempt(std::in_place, Job::tiered_upload, subject_of(address.partition));
     content.admit = [&](std::size_t bytes) {
@@ -160,9 +158,9 @@ Task<bool> SegmentUploader::upload(TieredReplica& replica, TransferOwner owner, 
       attempt.emplace(Job::tiered_upload, subject_of(address.partition));
       return is_admitted;
     };
-    uploaded = context_.broker.store->upload(address, content);
+    return context_.broker.store->upload(address, content);
   };
-  co_await context_.transfer(pool_, std::move(owner), copy);
+  auto uploaded = co_await context_.transfer(pool_, std::move(owner), copy);
   content = {};
   if (uploaded) {
     troubles().clear(Job::tiered_upload, subject_of(address.partition));

@@ -128,12 +128,11 @@ Task<void> StoreWatch::free_segments(std::shared_ptr<TieredReplica> replica, Rep
     if (!piece) break;
     const storage::RemoteSegment segment = *piece->segment;
     const TransferOwner owner = context_.broker.owner_of(view.partition.topic);
-    storage::StoreResult<> found;
     const auto find = [&] {
       const Troubles::Attempt attempt(Job::tiered_gap, subject_of(view.partition));
-      found = context_.broker.owned->find(view.partition, segment);
+      return context_.broker.owned->find(view.partition, segment);
     };
-    co_await context_.transfer(pool_, owner, find);
+    const auto found = co_await context_.transfer(pool_, owner, find);
     replica->lacks_objects = !found;
     if (!found) {
       context_.warn(Job::tiered_gap, "Kept a local segment that was not found in the store", view.partition,

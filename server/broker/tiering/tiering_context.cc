@@ -40,9 +40,4 @@ void TieringContext::warn(std::optional<Job> job, std::string_view event, const 
            field("left_out", warnings.left_out()));
 }
 
-Task<void> TieringContext::transfer(Pool& pool, TransferOwner owner, std::function<void()> work) const {
-  const std::chrono::nanoseconds time = co_await pool.run_for(owner.budget.get(), std::move(work));
-  if (owner.budget) owner.budget->charge(time, now());
-}
-
 }  // namespace muir::server

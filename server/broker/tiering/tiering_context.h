@@ -64,8 +64,15 @@ struct TieringContext {
   void warn(std::optional<Job> job, std::string_view event, const storage::RemotePartition& partition,
             std::string_view error);
 
-  // Runs a call of the store on `pool`, in the queue and at the cost of `owner`.
-  Task<void> transfer(Pool& pool, TransferOwner owner, std::function<void()> work) const;
+  // Runs a call of the store on `pool`, in the queue and at the cost of `owner`, and returns its result.
+  template <class F, class R = std::invoke_result_t<F&>>
+  Task<R> transfer(Pool& pool, TransferOwner owner, F work) const {
+    R result;
+    const std::function<void()> job = [&] { result = work(); };
+    const std::chrono::nanoseconds time = co_await pool.run_for(owner.budget.get(), job);
+    if (owner.budget) owner.budget->charge(time, now());
+    co_return result;
+  }
 
   const TieringDependencies broker;
   TieringSettings settings;
