@@ -26,12 +26,6 @@ struct KeptSurvey {
   }
 };
 
-// Returns the partition that has lost the records of a note, if it still exists.
-const PartitionRegistration* source_partition(const MetadataImage& image, const DeletionNote& note, PartitionId index) {
-  const TopicImage* const source = image.topics.find(note.source_id);
-  return source == nullptr ? nullptr : source->partition(index);
-}
-
 Task<void> survey_kept_logs(Links& calls, NodeId broker, std::int64_t epoch, const KeptLogsQuery& query,
                             KeptSurvey& survey) {
   const std::chrono::seconds timeout{query.prepares ? 20 : 5};
@@ -102,7 +96,8 @@ ReturnPlan plan_return(const MetadataImage& image, const DeletionNote& note, Kep
       std::erase_if(chosen, [&](const KeptLog& log) { return rank(log) == partition.replicas.end(); });
     const bool is_fetching = std::ranges::any_of(chosen, &KeptLog::is_fetching);
     const std::size_t earlier_joins = plan.joins.size();
-    const auto* const source = source_partition(image, note, PartitionId{static_cast<std::int32_t>(index)});
+    // The partition that has lost the records of the note, if it still exists.
+    const auto* const source = image.topics.find(note.source_id, PartitionId{static_cast<std::int32_t>(index)});
     const bool is_complete = note.is_of_records() ? choose_removed(partition, source, survey, counts_joins, plan)
                                                   : choose_logs(partition, chosen);
     if (!chosen.empty()) plan.offset_count += std::max<std::int64_t>(chosen.front().end - chosen.front().start, 0);

@@ -49,12 +49,6 @@ void LinkDrivers::metadata_changed() {
   wakeups_.notify();
 }
 
-std::vector<LinkStatus> LinkDrivers::statuses() const {
-  std::vector<LinkStatus> all;
-  for (const auto& driver : supervisor_.drivers()) all.push_back(driver->status(false));
-  return all;
-}
-
 Task<LinkReply> LinkDrivers::serve(LinkCall call) {
   if (!is_started_ || wakeups_.is_stopped()) co_return LinkError{"The broker is starting or stopping."};
   using Kind = PrivateCall::Kind;

@@ -28,7 +28,7 @@ class LinkDrivers {
   Task<LinkReply> serve(LinkCall call);
 
   // Returns the links that this broker drives, without their topics.
-  std::vector<LinkStatus> statuses() const;
+  std::vector<LinkStatus> statuses() const { return supervisor_.statuses(); }
 
  private:
   LinkReply serve_as_driver(const LinkCall& call);

@@ -57,10 +57,10 @@ std::shared_ptr<LinkDriver> LinkSupervisor::driver(const std::string& link) cons
   return found == running_.end() ? nullptr : found->second.driver;
 }
 
-std::vector<std::shared_ptr<LinkDriver>> LinkSupervisor::drivers() const {
-  std::vector<std::shared_ptr<LinkDriver>> all;
+std::vector<LinkStatus> LinkSupervisor::statuses() const {
+  std::vector<LinkStatus> all;
   all.reserve(running_.size());
-  for (const auto& [name, running] : running_) all.push_back(running.driver);
+  for (const auto& [name, running] : running_) all.push_back(running.driver->status(false));
   return all;
 }
 

@@ -8,6 +8,7 @@
 
 #include "server/broker/links/context/link_context.h"
 #include "server/broker/links/context/wakeups.h"
+#include "server/metadata/links/link_messages.h"
 #include "wire/base/task_group.h"
 
 namespace muir::server {
@@ -28,7 +29,7 @@ class LinkSupervisor {
 
   // Returns null if the link is not driven here.
   std::shared_ptr<LinkDriver> driver(const std::string& link) const;
-  std::vector<std::shared_ptr<LinkDriver>> drivers() const;
+  std::vector<LinkStatus> statuses() const;
 
  private:
   using Term = std::pair<Uuid, Epoch>;  // The link's topic, and its leader epoch.

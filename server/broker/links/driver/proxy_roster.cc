@@ -55,12 +55,11 @@ std::vector<ProxyStatus> ProxyRoster::statuses(const LinkRecord& link, Instant n
 
 std::vector<LinkFinding> ProxyRoster::findings(const LinkRecord& link) const {
   std::vector<LinkFinding> findings;
-  for (const auto& [id, heard] : heard_) {
-    if (!is_registered(link, heard.report)) continue;
-    if (!heard.report.problem.empty()) findings.push_back({LinkSeverity::error, "proxy", id, heard.report.problem});
-    if (!heard.report.knows_clients) {
+  for (const ProxyPoll* const report : reports(link)) {
+    if (!report->problem.empty()) findings.push_back({LinkSeverity::error, "proxy", report->id, report->problem});
+    if (!report->knows_clients) {
       findings.push_back(
-          {LinkSeverity::warning, "clients-unchecked", id,
+          {LinkSeverity::warning, "clients-unchecked", report->id,
            "This proxy is of an earlier release, or has too many clients, so not all of them are checked."});
     }
   }

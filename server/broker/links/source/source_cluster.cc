@@ -101,7 +101,7 @@ Task<void> raise_to_new_producer(SourceCluster& source, NodeId broker, std::int6
     if (!received) co_return;
     if (received->message.error_code == ErrorCode::NONE) highest = std::max(highest, received->message.producer_id);
     if (received->message.error_code != ErrorCode::COORDINATOR_LOAD_IN_PROGRESS) co_return;
-    co_await sleep_until(source.dialer().shard().clock().now() + kPause);
+    co_await sleep_until(Shard::current()->clock().now() + kPause);
   }
 }
 

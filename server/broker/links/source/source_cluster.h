@@ -54,7 +54,6 @@ class SourceCluster final : public ClusterClient, public std::enable_shared_from
   const SourceLayout& layout() const { return layout_; }
   const std::string& cluster_id() const { return layout_.cluster_id; }
   const LinkSettings& settings() const { return settings_; }
-  NodeDialer& dialer() { return dialer_; }
   Leader leader_of(const NamedPartition& partition) const override;
 
   // Sends a request once, in the highest common version up to `version_max`.  The error is final only if the node lacks

@@ -86,7 +86,6 @@ LinkResult<> SourceLayout::apply(const wire::MetadataResponse& response, const s
       topics.emplace(*one.name, read_source_topic(one));
   }
   cluster_id = response.cluster_id.value_or("");
-  controller = NodeId{response.controller_id};
   brokers = std::move(*new_brokers);
   return {};
 }

@@ -45,7 +45,6 @@ struct SourceLayout {
   const SourcePartition* partition(std::string_view topic_name, std::int32_t index) const;
 
   std::string cluster_id;
-  NodeId controller = kNoNode;
   std::map<NodeId, NodeAddress> brokers;
   std::map<std::string, SourceTopic, std::less<>> topics;
 };

@@ -1,13 +1,13 @@
 #include "server/broker/links/state/state_requests.h"
 
 #include <algorithm>
-#include <cctype>
 #include <utility>
 #include <vector>
 
 #include <fmt/format.h>
 
 #include "server/broker/links/state/state_table.h"
+#include "server/config/files/config_text.h"
 #include "server/runtime/yield_to_loop.h"
 #include "wire/base/task_group.h"
 #include "wire/schema/fetch_request.h"
@@ -34,8 +34,7 @@ struct StateLister {
     const auto received = co_await source.call<wire::ListGroupsResponse>(broker, request);
     if (!received) co_return received.error();
     for (const auto& one : received->message.groups) {
-      std::string type(one.group_type.empty() ? "classic" : one.group_type);
-      for (char& letter : type) letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
+      const std::string type = to_lower(one.group_type.empty() ? "classic" : one.group_type);
       if (names.group(one.group_id) && !add(one.group_id, {broker, type})) co_return state_is_too_large(source);
       if (budget.is_spent(2)) co_await budget.next();
     }

@@ -61,9 +61,8 @@ StateStore::StateStore(LinkContext& context, const std::string& link)
     : context_(context), topic_(link_topic_name(link)) {
   const MetadataImagePtr image = context.image();
   const TopicImage* const topic = image->topics.find(StoredTopicView{topic_});
-  const PartitionRegistration* const partition = topic == nullptr ? nullptr : topic->partition(PartitionId{0});
   key_ = {topic == nullptr ? kZeroUuid : topic->id, PartitionId{0}};
-  if (partition != nullptr) epoch_ = partition->leader_epoch;
+  if (const auto* const partition = image->topics.find(key_.topic_id, key_.partition)) epoch_ = partition->leader_epoch;
 }
 
 LinkError StateStore::failure(std::string_view reason) const {
