@@ -54,6 +54,28 @@ storage::StoreResult<> read_whole_segment(storage::SegmentStore& segments, const
   return {};
 }
 
+// Returns nothing if the cluster has no __remote_log_metadata.
+OperationResult<std::optional<StoreClaim>> read_store_claim(operations::ClusterConnection& cluster) {
+  const std::string name(storage::kRemoteLogMetadataTopic);
+  const auto layout = operations::read_layout(cluster, std::vector{name});
+  if (!layout) return layout.error();
+  const auto topic = layout->topic(name);
+  if (!topic && topic.error().code == wire::ErrorCode::UNKNOWN_TOPIC_OR_PARTITION) return std::optional<StoreClaim>();
+  if (!topic) return topic.error();
+  if (!RestoreLayout::is_restored((*topic)->id)) return std::optional(StoreClaim::of((*topic)->id, ""));
+  wire::DescribeConfigsRequest request;
+  request.resources.push_back({static_cast<std::int8_t>(ConfigResourceType::TOPIC), name, std::vector{kRestoredMark}});
+  const auto response = cluster.call<wire::DescribeConfigsResponse>(operations::kAnyBroker, request);
+  if (!response) return response.error();
+  std::string_view mark;
+  for (const auto& result : response->results) {
+    if (result.error_code != wire::ErrorCode::NONE)
+      return operations::refused(result.error_code, "the settings of " + name);
+    if (!result.configs.empty()) mark = result.configs.front().value.value_or("");
+  }
+  return std::optional(StoreClaim::of((*topic)->id, mark));
+}
+
 // Reads the metadata before and after the store.  A segment that changed in between is neither missing nor orphaned.
 class StoreCheck {
  public:
@@ -411,27 +433,6 @@ class StoreCheck {
 };
 
 }  // namespace
-
-OperationResult<std::optional<StoreClaim>> read_store_claim(operations::ClusterConnection& cluster) {
-  const std::string name(storage::kRemoteLogMetadataTopic);
-  const auto layout = operations::read_layout(cluster, std::vector{name});
-  if (!layout) return layout.error();
-  const auto topic = layout->topic(name);
-  if (!topic && topic.error().code == wire::ErrorCode::UNKNOWN_TOPIC_OR_PARTITION) return std::optional<StoreClaim>();
-  if (!topic) return topic.error();
-  if (!RestoreLayout::is_restored((*topic)->id)) return std::optional(StoreClaim::of((*topic)->id, ""));
-  wire::DescribeConfigsRequest request;
-  request.resources.push_back({static_cast<std::int8_t>(ConfigResourceType::TOPIC), name, std::vector{kRestoredMark}});
-  const auto response = cluster.call<wire::DescribeConfigsResponse>(operations::kAnyBroker, request);
-  if (!response) return response.error();
-  std::string_view mark;
-  for (const auto& result : response->results) {
-    if (result.error_code != wire::ErrorCode::NONE)
-      return operations::refused(result.error_code, "the settings of " + name);
-    if (!result.configs.empty()) mark = result.configs.front().value.value_or("");
-  }
-  return std::optional(StoreClaim::of((*topic)->id, mark));
-}
 
 OperationResult<StoreFindings> check_tiered_store(operations::ClusterConnection& cluster, const TieredStore& store,
                                                   const StoreCheckOptions& options) {

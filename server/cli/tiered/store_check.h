@@ -32,9 +32,6 @@ struct StoreFindings {
   StoreClaim::Verdict verdict;
 };
 
-// Returns nothing if the cluster has no __remote_log_metadata.
-operations::OperationResult<std::optional<StoreClaim>> read_store_claim(operations::ClusterConnection& cluster);
-
 // Compares the store with __remote_log_metadata while the cluster runs.  Changes nothing.
 operations::OperationResult<StoreFindings> check_tiered_store(operations::ClusterConnection& cluster,
                                                               const TieredStore& store,
