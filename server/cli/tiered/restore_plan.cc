@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "server/cli/tiered/restored_state.h"
 #include "server/metadata/image/topic_rules.h"
 #include "server/metadata/state/system_topics.h"
 #include "storage/log/producers/producer_snapshots.h"

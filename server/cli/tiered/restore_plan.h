@@ -54,4 +54,19 @@ struct RestoreChoice {
 storage::StoreResult<RestorePlan> plan_restore(const TieredStore& store, const RestoreChoice& choice,
                                                const TieredProgress& progress);
 
+// Sets `plan.backup`, and removes the segments of other clusters and of deleted topics from `inventory`.
+storage::StoreResult<> choose_backup(const TieredStore& store, const std::vector<ClusterBackup>& all,
+                                     const RestoreChoice& choice, StoreInventory& inventory, RestorePlan& plan);
+
+// Adds the topics and partitions without segments, fits the offsets of groups to the logs, and notes what is missing.
+void add_backup_to_plan(const RestoreChoice& choice, RestorePlan& plan);
+
+// Gives the partition the newest complete chain of pieces that the key opens, and notes what is lost.
+void choose_chain(const storage::RemotePartition& name, RestoredPartition& partition, RestorePlan& plan);
+
+// Downloads the pieces, and visits each batch once, in order.  Blocks.
+using BatchVisitor = std::function<Result<>(ByteView batch, Offset end)>;
+storage::StoreResult<> visit_chain(const TieredStore& store, const ClusterBackup& backup, const PieceChain& chain,
+                                   const BatchVisitor& visit);
+
 }  // namespace muir::server

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "server/broker/tenants/usage_reading.h"
-#include "server/cli/tiered/restored_pieces.h"
+#include "server/cli/tiered/restore_plan.h"
 #include "server/metadata/state/system_topics.h"
 #include "server/tenancy/tenant/tenant_settings.h"
 #include "storage/disk/atomic_file.h"

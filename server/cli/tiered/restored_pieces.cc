@@ -1,7 +1,6 @@
-#include "server/cli/tiered/restored_pieces.h"
-
 #include <fmt/format.h>
 
+#include "server/cli/tiered/restore_plan.h"
 #include "server/metadata/tiering/store_claim.h"
 #include "wire/record/batch.h"
 

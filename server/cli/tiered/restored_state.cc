@@ -1,5 +1,3 @@
-#include "server/cli/tiered/restored_state.h"
-
 #include <algorithm>
 
 #include <fmt/chrono.h>
@@ -7,7 +5,7 @@
 
 #include "server/broker/tenants/carried_usage.h"
 #include "server/broker/tenants/usage_reading.h"
-#include "server/cli/tiered/restored_pieces.h"
+#include "server/cli/tiered/restore_plan.h"
 #include "server/coordinator/group/group_record.h"
 #include "server/metadata/state/state_catalog.h"
 #include "server/metadata/state/system_topics.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "server/broker/links/copying/key_comparison.h"
+#include "server/broker/links/copying/log_comparison.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {

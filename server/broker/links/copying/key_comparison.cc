@@ -1,5 +1,5 @@
-#include "server/broker/links/copying/key_comparison.h"
-
+#include "server/broker/links/copying/log_comparison.h"
+#include "server/broker/links/source/source_cluster.h"
 #include "server/replica/partitions/stored_batch.h"
 #include "server/runtime/log.h"
 #include "server/runtime/pool.h"

@@ -26,4 +26,8 @@ Task<void> compare_logs(SourceCluster& source, NodeId leader, std::vector<LogCom
 Task<LinkResult<storage::EpochEnd>> find_source_epoch(SourceCluster& source, NodeId leader, const CopiedPartition& copy,
                                                       Offset offset);
 
+// Reads a compacted partition at the source and here, and gives `copy` the deletions that it has missed.  The copy is
+// in no stream meanwhile.
+Task<LinkResult<>> compare_keys(CopyHost& host, SourceCluster& source, CopiedPartition& copy);
+
 }  // namespace muir::server

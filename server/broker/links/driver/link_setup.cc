@@ -10,7 +10,6 @@
 #include "server/broker/links/driver/link_topic.h"
 #include "server/broker/links/driver/producer_id_gap.h"
 #include "server/broker/links/driver/promotion.h"
-#include "server/broker/links/driver/reversal_plan.h"
 #include "server/broker/links/mirror/link_scope.h"
 #include "server/broker/links/mirror/source_check.h"
 #include "server/broker/links/source/link_access.h"

@@ -54,4 +54,7 @@ Task<LinkReply> hand_over_link(LinkContext& context, LinkCall call);
 // Serves the verb `delete`.
 Task<LinkReply> delete_link(LinkContext& context, LinkCall call);
 
+// Finds the records of this cluster that `source`, its promoted destination, does not have.  Changes nothing.
+Task<LinkResult<ReversalPlan>> plan_reversal(LinkContext& context, SourceCluster& source, const LinkRecord& link);
+
 }  // namespace muir::server

@@ -1,9 +1,8 @@
-#include "server/broker/links/driver/reversal_plan.h"
-
 #include <algorithm>
 #include <map>
 #include <utility>
 
+#include "server/broker/links/driver/link_setup.h"
 #include "server/broker/links/source/cluster_survey.h"
 #include "server/broker/links/source/link_names.h"
 #include "server/coordinator/host/concurrently.h"

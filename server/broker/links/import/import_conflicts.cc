@@ -1,5 +1,3 @@
-#include "server/broker/links/import/import_conflicts.h"
-
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -7,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "server/broker/links/import/import_calls.h"
+#include "server/broker/links/import/import_plan.h"
 #include "server/coordinator/host/record_cost.h"
 #include "server/runtime/yield_to_loop.h"
 

@@ -68,4 +68,8 @@ class ImportPlan {
 // Returns the share states of a group as an entry for each partition of __share_group_state.
 std::vector<ImportEntry> share_entries_of(const PlannedGroup& group, const TopicImage& topic);
 
+// Compares a plan with the coordinators of this cluster.  A conflict or a limit is a final error, with names.  The
+// internal topics that the plan needs exist.
+Task<LinkResult<>> find_import_conflicts(LinkContext& context, const LinkRecord& link, ImportPlan& plan);
+
 }  // namespace muir::server

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "server/broker/links/import/import_calls.h"
-#include "server/broker/links/import/import_conflicts.h"
+#include "server/broker/links/import/import_plan.h"
 #include "server/broker/links/source/cluster_survey.h"
 #include "server/broker/links/state/state_requests.h"
 #include "server/broker/services/broker_services.h"

@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 
 #include "server/broker/links/state/state_requests.h"
-#include "server/broker/links/state/wave_check.h"
 
 namespace muir::server {
 namespace {

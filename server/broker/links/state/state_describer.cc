@@ -1,5 +1,3 @@
-#include "server/broker/links/state/state_describer.h"
-
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -9,6 +7,7 @@
 #include "server/broker/links/state/described_records.h"
 #include "server/broker/links/state/record_renaming.h"
 #include "server/broker/links/state/state_requests.h"
+#include "server/broker/links/state/state_session.h"
 #include "server/coordinator/group/group_record.h"
 #include "server/coordinator/share_state/share_state_record.h"
 #include "server/runtime/yield_to_loop.h"

@@ -9,8 +9,8 @@
 #include "server/broker/links/source/cluster_survey.h"
 #include "server/broker/links/source/source_losses.h"
 #include "server/broker/links/state/linked_state.h"
-#include "server/broker/links/state/state_describer.h"
 #include "server/broker/links/state/state_requests.h"
+#include "server/broker/links/state/state_session.h"
 #include "wire/record/crc32c.h"
 
 namespace muir::server {

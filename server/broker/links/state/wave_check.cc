@@ -1,7 +1,6 @@
-#include "server/broker/links/state/wave_check.h"
-
 #include <fmt/format.h>
 
+#include "server/broker/links/state/state_check.h"
 #include "server/broker/links/state/state_requests.h"
 #include "wire/schema/describe_producers_request.h"
 #include "wire/schema/describe_producers_response.h"
