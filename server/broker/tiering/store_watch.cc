@@ -1,7 +1,5 @@
 #include "server/broker/tiering/store_watch.h"
 
-#include <fmt/format.h>
-
 #include "server/runtime/log.h"
 #include "storage/objects/segment_manifest.h"
 

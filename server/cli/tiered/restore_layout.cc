@@ -6,7 +6,6 @@
 #include "server/metadata/image/config_resource.h"
 #include "server/metadata/image/record_codec.h"
 #include "server/metadata/state/deletions.h"
-#include "server/metadata/state/link_resources.h"
 #include "server/metadata/state/schema_losses.h"
 #include "server/metadata/state/state_catalog.h"
 #include "server/metadata/state/system_topics.h"

@@ -13,7 +13,6 @@
 #include "server/client/admin/json_values.h"
 #include "server/client/links/link_client.h"
 #include "server/client/tiering/remote_metadata_reader.h"
-#include "server/metadata/state/link_resources.h"
 #include "server/metadata/state/state_catalog.h"
 #include "server/metadata/tiering/broker_marks.h"
 #include "storage/disk/memory_file.h"

@@ -4,7 +4,6 @@
 
 #include <sys/stat.h>
 
-#include "server/metadata/state/link_resources.h"
 #include "server/metadata/state/state_catalog.h"
 #include "storage/disk/posix_disk.h"
 #include "storage/stores/file_store.h"

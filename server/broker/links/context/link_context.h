@@ -1,8 +1,6 @@
 #pragma once
 
 #include <chrono>
-#include <functional>
-#include <string_view>
 
 #include "server/config/broker_config.h"
 #include "server/metadata/calls/link_call.h"

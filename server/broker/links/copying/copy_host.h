@@ -2,7 +2,6 @@
 
 #include <map>
 #include <memory>
-#include <string>
 
 #include "server/broker/links/context/adoption.h"
 #include "server/broker/links/context/wakeups.h"

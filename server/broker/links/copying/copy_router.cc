@@ -1,6 +1,5 @@
 #include "server/broker/links/copying/copy_router.h"
 
-#include <algorithm>
 #include <set>
 #include <string>
 #include <utility>

@@ -1,6 +1,5 @@
 #include "server/broker/links/copying/log_comparison.h"
 
-#include <algorithm>
 #include <map>
 #include <string_view>
 #include <utility>

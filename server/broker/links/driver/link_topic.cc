@@ -1,7 +1,5 @@
 #include "server/broker/links/driver/link_topic.h"
 
-#include <algorithm>
-
 #include <fmt/format.h>
 
 #include "server/kraft/channel/controller_channel.h"

@@ -11,7 +11,6 @@
 #include "server/broker/links/mirror/state_mirror.h"
 #include "server/broker/tenants/carried_usage.h"
 #include "server/broker/tenants/tenant_store.h"
-#include "server/metadata/links/state_calls.h"
 #include "server/metadata/state/schema_losses.h"
 #include "server/runtime/log.h"
 #include "wire/base/task_group.h"

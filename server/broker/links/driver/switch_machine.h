@@ -1,7 +1,5 @@
 #pragma once
 
-#include <span>
-
 #include "server/broker/links/driver/switch_facts.h"
 #include "server/broker/links/driver/switch_note.h"
 #include "wire/base/backoff.h"

@@ -1,7 +1,6 @@
 #include "server/broker/links/source/cluster_survey.h"
 
 #include <algorithm>
-#include <map>
 #include <set>
 #include <utility>
 

@@ -1,6 +1,5 @@
 #include "server/broker/links/source/link_settings.h"
 
-#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>
