@@ -1,11 +1,10 @@
 #include "server/broker/links/copying/copy_router.h"
 
-#include <algorithm>
 #include <set>
 #include <string>
 #include <utility>
 
-#include "server/broker/links/copying/key_comparison.h"
+#include "server/broker/links/copying/log_comparison.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {
