@@ -85,12 +85,10 @@ Task<LinkResult<>> StateMirror::run(MirrorPass& pass) {
   co_return done;
 }
 
-// The report of a failover needs them when the source has failed.
+// The report of a failover needs them when the source has failed, so they are as recent as the copied metadata.
 Task<LinkResult<>> StateMirror::announce_losses(MirrorPass& pass) {
-  constexpr int kPassesPerAnnouncement = 12;
   constexpr std::size_t kKindsMax = 100;
-  const Instant now = pass.context.shard().clock().now();
-  if (now < next_announcement_ || (!pass.is_dry && pass.link.phase != LinkPhase::copying)) co_return LinkResult<>();
+  if (!pass.is_dry && pass.link.phase != LinkPhase::copying) co_return LinkResult<>();
   const LinkCall call{"", std::string(kLossesVerb), boost::json::object()};
   const LinkReply reply = co_await pass.source.call_link(call);
   auto losses = reply ? from_link_json<AnnouncedLosses>(*reply) : reply.error();
@@ -108,7 +106,6 @@ Task<LinkResult<>> StateMirror::announce_losses(MirrorPass& pass) {
   LinkResult<> done;
   if (!pass.is_dry && (noted == pass.link.notes.end() ? !names.empty() : noted->second != text))
     done = co_await pass.commit(std::move(change));
-  if (done) next_announcement_ = now + kPassesPerAnnouncement * pass.settings.refresh_interval;
   co_return done;
 }
 

@@ -13,10 +13,9 @@ class StateMirror {
   Task<LinkResult<>> run(MirrorPass& pass);
 
  private:
-  Task<LinkResult<>> announce_losses(MirrorPass& pass);
+  static Task<LinkResult<>> announce_losses(MirrorPass& pass);
 
   bool is_source_muir_ = false;
-  Instant next_announcement_{};
 };
 
 }  // namespace muir::server
