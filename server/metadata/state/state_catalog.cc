@@ -5,6 +5,7 @@
 
 #include "server/metadata/image/metadata_image.h"
 #include "server/metadata/image/record_frame.h"
+#include "server/metadata/links/link_record.h"
 #include "server/metadata/state/internal_topics.h"
 #include "server/metadata/state/link_resources.h"
 #include "server/metadata/state/protections.h"
@@ -47,7 +48,7 @@ constexpr StateRow kAll[] = {
     {offsets, "the offsets of groups",
      Standby::at_promotion, Drill::waits, Restore::returns, Undelete::returns, Tenant::removed},
     {members, "the members of groups",
-     Standby::at_promotion, Drill::waits, Restore::own, Undelete::stays, Tenant::removed},
+     Standby::own, Drill::own, Restore::own, Undelete::stays, Tenant::removed},
     {group_settings, "the settings of groups",
      Standby::follows, Drill::waits, Restore::returns, Undelete::stays, Tenant::removed},
     {share_state, "the state of share groups",
@@ -125,6 +126,8 @@ std::set<StateKind> existing_kinds(const MetadataImage& image, bool compacts_by_
   for (const auto& [name, id] : image.topics.ids_by_name())
     kinds.insert(kind_of_log(image, name.name, compacts_by_default));
   if (kinds.contains(StateKind::tenant_settings)) kinds.insert(StateKind::tenant_access);
+  // A source has the records of links too, and a deleted link leaves one behind.
+  if (std::ranges::any_of(all_links(image), is_unfinished)) kinds.insert(StateKind::links);
   if (image.scram.all().size() > 0) kinds.insert(StateKind::users);
   if (image.delegation_tokens.all().size() > 0) kinds.insert(StateKind::delegation_tokens);
   // The controller sets this default by itself.
