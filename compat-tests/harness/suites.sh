@@ -22,6 +22,8 @@ suite proxy 'clients through the proxy and inside a tenant (--help lists the row
 suite honest-tenant 'stock clients at 85 % of their limits while the host works on the cluster, for 20 minutes' \
   'compat-tests/tenants/honest/honest_test.py "$@"'
 suite ageing 'a year of churn in an hour: memory, descriptors and own topics stay level' 'compat-tests/operations/ageing/ageing.py "$@"'
+suite state 'each kind of state under each pair of failover, restore and the others, and 20 years with stock clients' \
+  'compat-tests/operations/state/state_test.py pairs && compat-tests/operations/state/state_test.py years 20'
 suite faults 'one node under faults, for an hour or two' compat-tests/faults/node/run-faults
 suite cluster 'clusters under faults, for an hour (as root)' 'compat-tests/faults/cluster/run-long "$@"'
 suite links 'links that take over clusters while their clients run' 'compat-tests/operations/links/run-long "$@"'

@@ -8,51 +8,67 @@ import tempfile
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
+from harness.cluster.link_side import Side
 from harness.commands import must_muir, try_muir
 from harness.paths import ROOT
-from harness.polling import eventually, last_result
-from operations.state.probes import PROBES, SEEN_THROUGH, WITHOUT_PROBE, Probe, create_topics
-from operations.state.sites import TENANT, Owner, Site
+from harness.polling import last_result
+from operations.state.probes import PROBES, SEEN_THROUGH, Probe, create_topics, join_group, usage, working_access
+from operations.state.sites import NEIGHBOUR, OPERATOR, TENANT, Owner, Site, eventually
+from operations.state.stock_clients import StockClients
 
-State = dict[tuple[str, int, bool], Any]  # By row, probe and owner.
+State = dict[tuple[str, int, str], Any]  # By row, probe and owner.
 KEPT = {"follows", "at promotion", "returns", "needs the key", "stays"}
 LOST = "**lost**"
+DELETION = "deletion of a tenant"
 
 
 def read_catalog() -> dict[str, dict[str, str]]:
     """Returns the cells by column and row."""
     page = (ROOT / "docs/reference/state.md").read_text(encoding="utf-8").split("generated below")[1]
     head, _, *rows = ([cell.strip() for cell in line.strip("|").split("|")] for line in page.splitlines() if line.startswith("|"))
-    assert {row[0] for row in rows} == {*PROBES, *SEEN_THROUGH, *WITHOUT_PROBE}, "each row needs a probe"
+    assert {row[0] for row in rows} == {*PROBES, *SEEN_THROUGH}, "each row needs a probe"
     return {column: {row[0]: row[index] for row in rows} for index, column in enumerate(head)}
 
 
 class Host:
     """The production cluster of one host, through all its moves."""
 
-    def __init__(self, stack: contextlib.ExitStack) -> None:
+    def __init__(self, stack: contextlib.ExitStack, tenants: Sequence[str]) -> None:
         self.stack, self.catalog = stack, read_catalog()
         self.root = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="state-")))
         self.step = 0
         self.site = Site(self.root, "first").start(stack)
-        self.site.add_tenant()
-        self.owners = [Owner(self.site, is_tenant) for is_tenant in (False, True)]
-        for owner in self.owners:
-            create_topics(owner)
+        self.owners = [self.add_owner(name) for name in (OPERATOR, *tenants)]
+        self.owners[0].source = stack.enter_context(Side(self.root / "outside", "muir", 1, {"muir.shards": "1"}).cluster).bootstrap
+        self.empty = self.read_all(self.rows_with(DELETION, {"removed", "blocks"}))
         self.change_all()
 
-    def probes(self, rows: Sequence[str] = tuple(PROBES)) -> Iterator[tuple[tuple[str, int, bool], Probe, Owner]]:
+    def add_owner(self, name: str) -> Owner:
+        if name != OPERATOR:
+            self.site.add_tenant(name)
+        create_topics(owner := Owner(self.site, name))
+        return owner
+
+    def probes(self, rows: Sequence[str] = tuple(PROBES)) -> Iterator[tuple[tuple[str, int, str], Probe, Owner]]:
         for row in rows:
             for index, probe in enumerate(PROBES[row]):
                 for owner in self.owners:
                     if probe.for_tenant in (None, owner.is_tenant):
-                        yield (row, index, owner.is_tenant), probe, owner
+                        yield (row, index, owner.name), probe, owner
 
     def change_all(self) -> State:
         self.step += 1
         for _, probe, owner in self.probes():
             probe.change(owner, self.step)
-        return {key: probe.read(owner) for key, probe, owner in self.probes()}
+        return self.read_all()
+
+    def read_all(self, rows: Sequence[str] = tuple(PROBES)) -> State:
+        return {key: probe.read(owner) for key, probe, owner in self.probes(rows)}
+
+    def expect_no_removed_access(self) -> None:
+        """It does not wait, because removed access must not work for a moment either."""
+        for owner in self.owners[1:]:
+            assert all(step == owner.step for _, step in working_access(owner)), f"{owner.name} has {working_access(owner)}"
 
     def move_to(self, site: Site) -> None:
         self.site = site
@@ -63,7 +79,7 @@ class Host:
         return [row for row in PROBES if self.catalog[column][row] in cells]
 
     def expect(self, before: State, rows: Sequence[str]) -> None:
-        for key, probe, owner in self.probes(rows):
+        for key, probe, owner in (one for one in self.probes(rows) if one[0] in before):
             def attempt(probe: Probe = probe, owner: Owner = owner) -> Any:
                 with contextlib.suppress(AssertionError):
                     return probe.read(owner)
@@ -105,8 +121,8 @@ class Host:
         for owner in self.owners:
             owner.skips_ids = True
 
-    def fail_over(self, meanwhile: Callable[[Site], None] = lambda _: None) -> None:
-        standby = self.begin_standby()
+    def fail_over(self, meanwhile: Callable[[Site], None] = lambda _: None, goes_back: bool = False) -> None:
+        primary, standby = self.site, self.begin_standby()
         meanwhile(standby)
         state = self.change_all()
         self.await_standby(standby, state)
@@ -116,12 +132,32 @@ class Host:
         report = standby.json("link", "failover", "standby", "--yes")
         announced.append("; ".join(report["not_copied"]))
         # The operator may have closed the primary by them.  No change of the tenant is undone.
-        assert all(re.fullmatch("The failover has undone .*item-.*", one) and TENANT not in one for one in report["warnings"]), report
+        undone = f"The failover has undone (?!.*({TENANT}|{NEIGHBOUR})).*item-.*"
+        assert all(re.fullmatch(undone, one) for one in report["warnings"]), report
         self.move_to(standby)
+        self.expect_no_removed_access()
         self.expect(state, [row for row in self.rows_with("standby", KEPT) if row not in ("the operator's ACLs", "the operator's quotas")])
         self.expect_losses(state, "standby", *announced)
-        standby.muir("link", "delete", "standby", "--yes")
         self.lose_schemas()
+        if goes_back:
+            self.go_back(primary)
+        self.site.muir("link", "delete", "standby", "--yes")
+
+    def go_back(self, old: Site) -> None:
+        state, promoted = self.change_all(), self.site
+        old.node.start()
+        old.muir("link", "delete", "import", "--yes")  # The reversed link copies all topics, and must not overlap it.
+        old.muir("link", "reverse", "standby", "--source", promoted.node.address, "--yes")
+        old.muir("link", "status", "standby", "--wait")
+        old.muir("link", "switch", "standby", "--no-proxy", "--yes",
+                 *(f"--accept=direct-member:{owner.prefix}members" for owner in self.owners))
+        promoted.node.kill()
+        self.move_to(old)
+        self.expect_no_removed_access()
+        # The manual says that the old cluster keeps those that were removed before the reversal.
+        kept = ("protections", "the operator's ACLs", "the operator's quotas")
+        self.expect(state, [row for row in self.rows_with("standby", KEPT) if row not in kept])
+        assert all(state[key] <= found for key, found in self.read_all(kept).items()), (state, self.read_all(kept))
 
     def drill(self, standby: Site) -> None:
         primary, before = self.site, self.change_all()
@@ -161,6 +197,34 @@ class Host:
             eventually(f"the broker needs only {line}", lambda line=line: line in self.site.muir("tenant", "describe", TENANT))
         self.expect(state, list(PROBES))
 
+    def offboard(self) -> None:
+        """A tenant gives notice and stays.  Then one leaves, and a new tenant gets its name."""
+        state, site = self.change_all(), self.site
+        staying, leaving = self.owners[1], self.owners[-1 - self.step % (len(self.owners) - 1)]
+        for owner in staying, leaving:
+            rejected = site.side.try_muir("tenant", "delete", owner.name, "--grace", "7d", "--yes")
+            assert rejected.returncode != 0 and "protect" in rejected.stderr, rejected
+        staying.muir("topic", "unprotect", f"item-{self.step}*")
+        site.muir("tenant", "delete", staying.name, "--grace", "7d", "--yes")
+        eventually("the tenant has no access", lambda: not working_access(staying))
+        site.muir("tenant", "resume", staying.name)
+        eventually("the tenant has access", lambda: working_access(staying))
+        staying.muir("topic", "protect", f"item-{self.step}*")
+        self.expect(state, list(PROBES))
+
+        join_group(leaving, self.step, session_timeout_ms=6000)  # The deletion waits for the end of each session.
+        billed = usage(leaving)[1]
+        leaving.muir("topic", "unprotect", f"item-{self.step}*")
+        site.muir("tenant", "delete", leaving.name, "--grace", "1s", "--yes")
+        eventually("the tenant is deleted", lambda: not site.has_tenant(leaving.name))
+        new = self.owners[self.owners.index(leaving)] = self.add_owner(leaving.name)
+        assert not working_access(new, self.step), "the new tenant has the users of the old one"
+        for key, found in self.read_all(self.rows_with(DELETION, {"removed", "blocks"})).items():
+            assert key[2] != new.name or found == self.empty[key], f"{key} is not removed: {found}"
+        self.expect({key: one for key, one in state.items() if key[2] != new.name}, list(PROBES))
+        bills = site.json("tenant", "usage", new.name)["tenants"]
+        assert any(one["is_deleted"] and one["usage"]["written.bytes"] >= billed for one in bills), (billed, bills)
+
     def restore(self) -> None:
         state, old = self.change_all(), self.site
         check = old.json("tiered", "check", *old.store_words())
@@ -175,6 +239,7 @@ class Host:
         announced.append(must_muir("tiered", "restore", *new.store_words(), "--execute").rpartition("Not restored:")[2])
         self.move_to(new.start(self.stack))
         new.await_tenant()
+        self.expect_no_removed_access()
         self.expect(state, self.rows_with("restore", KEPT))
         self.expect_losses(state, "restore", *announced)
         new.muir("tiered", "take-over", *new.store_words(), "--execute", "--force")
@@ -185,16 +250,23 @@ CARRIERS: dict[str, Callable[[Host], None]] = {
     "failover": Host.fail_over,
     "drill": lambda host: host.fail_over(host.drill),
     "undelete-beside-standby": lambda host: host.fail_over(host.undelete),
+    "way-back": lambda host: host.fail_over(goes_back=True),
+    "offboarding": Host.offboard,
     "undelete": Host.undelete,
     "rotation": Host.rotate_key,
     "restore": Host.restore,
 }
 
 
-def carry(names: Sequence[str]) -> None:
+def carry(names: Sequence[str], is_year: bool) -> None:
+    """A year has a second tenant, and the stock clients of both work before and after each carrier."""
     with contextlib.ExitStack() as stack:
-        host = Host(stack)
+        host = Host(stack, (TENANT, NEIGHBOUR) if is_year else (TENANT,))
+        work = StockClients(stack, host.root).work if is_year else lambda _: None
+        work(host.owners[1:])
         for name in names:
             print(f"  {name}", flush=True)
             CARRIERS[name](host)
+            host.expect_no_removed_access()
+            work(host.owners[1:])
         host.change_all()

@@ -1,18 +1,22 @@
-"""Clusters that have all features on, and the operator and the encrypted tenant that use them."""
+"""Clusters that have all features on, and the operator and the tenants that use them."""
 
 import contextlib
+import functools
 import json
 import pathlib
 from typing import Any
 
-from harness import tiering
-from harness.cluster.link_side import TENANT_LISTENER, Side
+from harness import polling, tiering
+from harness.cluster.link_side import Side
 from harness.commands import must_muir
 from harness.disk.marked_records import key_settings, new_key
-from harness.polling import eventually
 from harness.registry import ENABLED
 
-TENANT = "acme"
+TENANT, NEIGHBOUR = "acme", "bolt"  # Only the first is encrypted.
+OPERATOR = ""
+PASSWORD = "a-password"
+
+eventually = functools.partial(polling.eventually, pause=0.2)  # Most attempts start a process.
 
 
 class Site:
@@ -25,10 +29,18 @@ class Site:
             new_key(root / "secrets", "store")
         settings = {**tiering.quick_settings(), **tiering.file_store(self.store), **key_settings(root / "keys"), **ENABLED,
                     "muir.tiered.secrets.key.file": str(root / "secrets" / "store.key"), "muir.undelete.retention.ms": "3600000",
-                    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS",
+                    "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                    "super.users": "User:ANONYMOUS;User:admin", "delegation.token.secret.key": name,
+                    "sasl.enabled.mechanisms": "SCRAM-SHA-256", "listener.name.login.sasl.enabled.mechanisms": "PLAIN",
+                    "listener.name.login.plain.sasl.jaas.config":
+                        f'org.apache.kafka.common.security.plain.PlainLoginModule required user_admin="{PASSWORD}";',
+                    "muir.tenants.listeners": "ACME,ACMELOGIN,BOLT,BOLTLOGIN",
                     "muir.tenants.usage.interval.ms": "200", "muir.tenants.usage.resolution.ms": "1000"}
-        self.side = Side(root / name, "muir", 1, settings, has_tenants=True)
+        self.side = Side(root / name, "muir", 1, settings)
         self.node = self.side.nodes[0]
+        self.addresses = {one: self.side.add_listener(one.upper(), "PLAINTEXT")[1] for one in (TENANT, NEIGHBOUR)}
+        self.addresses[OPERATOR] = self.node.address
+        self.logins = {one: self.side.add_listener(f"{one.upper()}LOGIN", "SASL_PLAINTEXT")[1] for one in self.addresses}
 
     def start(self, stack: contextlib.ExitStack) -> "Site":
         stack.enter_context(self.side.cluster)
@@ -44,9 +56,12 @@ class Site:
     def store_words(self) -> list[str]:
         return [str(self.node.file), *(f"--override={key}={value}" for key, value in self.node.settings.items())]
 
-    def add_tenant(self) -> None:
-        self.muir("tenant", "create", TENANT, "--set", f"listeners={TENANT_LISTENER}", "--set", "encryption=true",
-                  "--set", "super.users=User:ANONYMOUS")
+    def add_tenant(self, name: str = TENANT) -> None:
+        self.muir("tenant", "create", name, "--set", f"listeners={name.upper()},{name.upper()}LOGIN",
+                  "--set", f"encryption={str(name == TENANT).lower()}", "--set", "super.users=User:ANONYMOUS")
+
+    def has_tenant(self, name: str) -> bool:
+        return self.side.try_muir("tenant", "describe", name).returncode == 0
 
     def follow(self, primary: "Site") -> None:
         self.muir("link", "create", "standby", "--source", primary.node.address, "--all-tenants",
@@ -54,7 +69,7 @@ class Site:
         self.muir("link", "status", "standby", "--wait")
 
     def await_tenant(self) -> None:
-        eventually("the tenant is loaded", lambda: self.side.try_muir("tenant", "describe", TENANT).returncode == 0)
+        eventually("the tenant is loaded", lambda: self.has_tenant(TENANT))
 
     def await_uploads(self, count: int) -> None:
         """Blocks until the state of the cluster was uploaded so often."""
@@ -67,18 +82,21 @@ class Site:
 
 
 class Owner:
-    """The operator or the tenant.  It remembers what it has done, and follows the cluster from site to site."""
+    """The operator or a tenant.  It remembers what it has done, and follows the cluster from site to site."""
 
-    def __init__(self, site: Site, is_tenant: bool) -> None:
-        self.site, self.is_tenant = site, is_tenant
-        self.prefix = f"{TENANT}_aes_" * is_tenant
+    def __init__(self, site: Site, name: str) -> None:
+        self.site, self.name, self.is_tenant = site, name, name != OPERATOR
+        self.prefix = {OPERATOR: "", TENANT: f"{TENANT}_aes_", NEIGHBOUR: f"{NEIGHBOUR}__"}[name]
         self.names = {name: name for name in ("plain", "tiered", "compacted", "configured")}  # An undelete changes them.
         self.schema_ids: list[int] = []
         self.skips_ids = False
+        self.source = ""  # The address of an empty cluster, to which the operator has a link.
+        self.step = 0  # The last one that has given access.
+        self.orders: list[dict[str, object]] = []  # What its stock clients have written.
 
     @property
     def address(self) -> str:
-        return self.site.side.client_bootstrap if self.is_tenant else self.site.node.address
+        return self.site.addresses[self.name]
 
     def muir(self, *words: object, given: str = "") -> str:
         return must_muir(*words, "-b", self.address, given=given)

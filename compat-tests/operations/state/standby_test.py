@@ -10,7 +10,7 @@ import unittest
 from harness.commands import must_muir, try_muir
 from harness.polling import eventually
 from operations.state.probes import create_topics, records, register, usage, write
-from operations.state.sites import TENANT, Owner, Site
+from operations.state.sites import OPERATOR, TENANT, Owner, Site
 
 
 class BesideStandby(unittest.TestCase):
@@ -20,7 +20,7 @@ class BesideStandby(unittest.TestCase):
         self.east = Site(self.root, "east").start(self.stack)
         self.west = Site(self.root, "west", self.east.store if shares_store else None).start(self.stack)
         self.east.add_tenant()
-        self.owner = Owner(self.east, False)
+        self.owner = Owner(self.east, OPERATOR)
         create_topics(self.owner)
         write(self.owner, "tiered", 1)
         self.west.follow(self.east)
@@ -49,7 +49,7 @@ class BesideStandby(unittest.TestCase):
 
     def test_a_drill_uses_up_no_id_of_a_schema_and_its_traffic_is_not_counted(self) -> None:
         self.start()
-        at_primary, at_standby = Owner(self.east, True), Owner(self.west, True)
+        at_primary, at_standby = Owner(self.east, TENANT), Owner(self.west, TENANT)
         at_primary.muir("topic", "create", "plain")
         write(at_primary, "plain", 1)
         register(at_primary, 1)
@@ -65,7 +65,7 @@ class BesideStandby(unittest.TestCase):
 
     def test_the_bill_after_the_way_back_has_what_the_standby_has_served(self) -> None:
         self.start()
-        at_primary, at_standby = Owner(self.east, True), Owner(self.west, True)
+        at_primary, at_standby = Owner(self.east, TENANT), Owner(self.west, TENANT)
         at_primary.muir("topic", "create", "plain")
         eventually("the copy", lambda: f"{at_standby.prefix}plain" in self.west.muir("topic", "list"))
         self.west.muir("link", "failover", "standby", "--yes")
@@ -86,21 +86,21 @@ class BesideStandby(unittest.TestCase):
         eventually("a write", lambda: self.west.side.try_muir("produce", "-t", "plain", given="step own\n").returncode == 0)
         self.east.muir("topic", "undelete", "plain")
         eventually("the problem", lambda: "has got records here" in str(self.west.json("link", "status", "standby")["problems"]))
-        self.assertEqual(records(Owner(self.west, False), "plain"), {0: b"step own"})
+        self.assertEqual(records(Owner(self.west, OPERATOR), "plain"), {0: b"step own"})
 
     def test_clusters_with_one_prefix_keep_their_segments_apart(self) -> None:
         self.start(shares_store=True)
         before = records(self.owner, "tiered")
         eventually("the standby has uploaded", lambda: self.east.json("tiered", "check", *self.east.store_words())["foreign_count"])
         self.west.muir("link", "failover", "standby", "--yes")
-        write(Owner(self.west, False), "tiered", 2)
+        write(Owner(self.west, OPERATOR), "tiered", 2)
         self.assertTrue(self.east.json("tiered", "check", *self.east.store_words())["is_healthy"])
 
         self.east.await_uploads(2)
         lineage = self.east.node.log.read_text().split("lineage=")[1].split()[0]
         new = Site(self.root, "new", self.east.store)
         must_muir("tiered", "restore", *new.store_words(), f"--lineage={lineage}", "--execute")
-        self.assertEqual(records(Owner(new.start(self.stack), False), "tiered"), before)
+        self.assertEqual(records(Owner(new.start(self.stack), OPERATOR), "tiered"), before)
 
         self.west.muir("topic", "delete", "tiered", "--yes")
         self.west.muir("topic", "purge", "tiered", "--yes")

@@ -14,6 +14,10 @@ public final class Counter {
     private Counter() {}
 
     public static void main(String[] arguments) {
+        start(arguments);
+    }
+
+    static KafkaStreams start(String... arguments) {
         var settings = new Properties();
         settings.put("bootstrap.servers", arguments[0]);
         settings.put("state.dir", arguments[1]);
@@ -40,5 +44,6 @@ public final class Counter {
             return null;
         });
         streams.start();
+        return streams;
     }
 }
