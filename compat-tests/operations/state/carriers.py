@@ -36,7 +36,7 @@ class Host:
     def __init__(self, stack: contextlib.ExitStack, tenants: Sequence[str]) -> None:
         self.stack, self.catalog = stack, read_catalog()
         self.root = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="state-")))
-        self.step = 0
+        self.step, self.has_lost_schemas = 0, False
         self.site = Site(self.root, "first").start(stack)
         self.owners = [self.add_owner(name) for name in (OPERATOR, *tenants)]
         self.owners[0].source = stack.enter_context(Side(self.root / "outside", "muir", 1, {"muir.shards": "1"}).cluster).bootstrap
@@ -47,6 +47,7 @@ class Host:
         if name != OPERATOR:
             self.site.add_tenant(name)
         create_topics(owner := Owner(self.site, name))
+        owner.skips_ids = self.has_lost_schemas  # A loss concerns all registries, also later ones.
         return owner
 
     def probes(self, rows: Sequence[str] = tuple(PROBES)) -> Iterator[tuple[tuple[str, int, str], Probe, Owner]]:
@@ -102,7 +103,7 @@ class Host:
 
     def begin_standby(self) -> Site:
         standby = Site(self.root, f"standby-{self.step}").start(self.stack)
-        standby.follow(self.site)
+        standby.follow(self.site, f"standby-{self.step}")  # The manual demands a new name for each link.
         return standby
 
     def await_standby(self, standby: Site, state: State) -> None:
@@ -112,12 +113,13 @@ class Host:
             primary.muir("group", "reset-offsets", f"mark-{self.step}-{number}", "--topic", self.owners[0].names["configured"],
                          "--to-offset", 0, "--execute")
             count = len(primary.json("group", "list")["groups"])
-            eventually("the groups are copied", lambda count=count: standby.json("link", "status", "standby")["groups"] >= count)
+            eventually("the groups are copied", lambda count=count: standby.json("link", "status", standby.link)["groups"] >= count)
         self.move_to(standby)
         self.expect(state, self.rows_with("standby", {"follows"}))
         self.move_to(primary)
 
     def lose_schemas(self) -> None:
+        self.has_lost_schemas = True
         for owner in self.owners:
             owner.skips_ids = True
 
@@ -126,10 +128,10 @@ class Host:
         meanwhile(standby)
         state = self.change_all()
         self.await_standby(standby, state)
-        check = standby.json("link", "check", "standby")
+        check = standby.json("link", "check", standby.link)
         announced = [self.findings("not-on-standby"), " ".join(one["subject"] for one in check if one["code"] == "not-copied")]
         self.site.node.kill()
-        report = standby.json("link", "failover", "standby", "--yes")
+        report = standby.json("link", "failover", standby.link, "--yes")
         announced.append("; ".join(report["not_copied"]))
         # The operator may have closed the primary by them.  No change of the tenant is undone.
         undone = f"The failover has undone (?!.*({TENANT}|{NEIGHBOUR})).*item-.*"
@@ -141,15 +143,15 @@ class Host:
         self.lose_schemas()
         if goes_back:
             self.go_back(primary)
-        self.site.muir("link", "delete", "standby", "--yes")
+        self.site.muir("link", "delete", standby.link, "--yes")
 
     def go_back(self, old: Site) -> None:
         state, promoted = self.change_all(), self.site
         old.node.start()
         old.muir("link", "delete", "import", "--yes")  # The reversed link copies all topics, and must not overlap it.
-        old.muir("link", "reverse", "standby", "--source", promoted.node.address, "--yes")
-        old.muir("link", "status", "standby", "--wait")
-        old.muir("link", "switch", "standby", "--no-proxy", "--yes",
+        old.muir("link", "reverse", promoted.link, "--source", promoted.node.address, "--yes")
+        old.muir("link", "status", promoted.link, "--wait")
+        old.muir("link", "switch", promoted.link, "--no-proxy", "--yes",
                  *(f"--accept=direct-member:{owner.prefix}members" for owner in self.owners))
         promoted.node.kill()
         self.move_to(old)
@@ -162,13 +164,13 @@ class Host:
     def drill(self, standby: Site) -> None:
         primary, before = self.site, self.change_all()
         self.await_standby(standby, before)
-        standby.muir("link", "drill", "standby", "--yes")
+        standby.muir("link", "drill", standby.link, "--yes")
         during = self.change_all()
         self.move_to(standby)
         self.expect(during, self.rows_with("drill", {"follows"}))
         self.expect(before, [row for row in self.rows_with("drill", {"waits"}) if row != "schemas"])
         self.move_to(primary)
-        standby.muir("link", "drill", "standby", "--end", "--yes")
+        standby.muir("link", "drill", standby.link, "--end", "--yes")
 
     def undelete(self, standby: Site | None = None) -> None:
         """The tiered and the compacted topics return under other names, and so without offsets."""
@@ -183,7 +185,7 @@ class Host:
                 owner.muir("topic", "undelete", name, "--as", owner.names[kind])
                 if standby and kind == "tiered":
                     eventually("the link says what to do",
-                               lambda: "undelete it with the same name" in str(standby.json("link", "status", "standby")["problems"]))
+                               lambda: "undelete it with the same name" in str(standby.json("link", "status", standby.link)["problems"]))
                     standby.muir("topic", "delete", owner.prefix + name, "--yes")
                     standby.muir("topic", "undelete", owner.prefix + name, "--as", owner.prefix + owner.names[kind])
         self.expect(state, [row for row in self.rows_with("undelete", KEPT) if row != "the offsets of groups"])

@@ -63,10 +63,11 @@ class Site:
     def has_tenant(self, name: str) -> bool:
         return self.side.try_muir("tenant", "describe", name).returncode == 0
 
-    def follow(self, primary: "Site") -> None:
-        self.muir("link", "create", "standby", "--source", primary.node.address, "--all-tenants",
+    def follow(self, primary: "Site", link: str = "standby") -> None:
+        self.link = link
+        self.muir("link", "create", link, "--source", primary.node.address, "--all-tenants",
                   "--set", "refresh.interval.ms=200", "--set", "topics.delete.enable=false")
-        self.muir("link", "status", "standby", "--wait")
+        self.muir("link", "status", link, "--wait")
 
     def await_tenant(self) -> None:
         eventually("the tenant is loaded", lambda: self.has_tenant(TENANT))
