@@ -37,14 +37,13 @@ def resume_link(clusters: ReleasedStandby) -> None:
     clusters.standby.muir("link", "resume", LINK)
 
 
-def check_bucket(site: Site, kept: int = 0, foreign: int = 0) -> None:
-    """The segments of deleted topics are `kept` by their cluster, which lists them as orphans, and `foreign` to a restored one."""
+def check_bucket(site: Site, foreign: int = 0) -> None:
+    """The segments of deleted topics are in order for the cluster that keeps them, and `foreign` to a restored one."""
     def findings() -> list[Any]:
         check = site.json("tiered", "check", *site.store_words(), "--read-records")
-        orphans = {one["name"].rpartition(".")[0]: one["reason"] for one in check["orphaned"]}
-        return [check["missing"], check["unlisted"], list(orphans.values()), check["foreign_count"]]
+        return [check["missing"], check["unlisted"], check["orphaned"], check["foreign_count"]]
 
-    expect(findings, [[], [], ["its topic is deleted or hidden"] * kept, foreign])
+    expect(findings, [[], [], [], foreign])
 
 
 def last_uploaded(owner: Owner) -> int:
@@ -155,7 +154,7 @@ class ReleasedStandbyTest(unittest.TestCase):
             before = objects_in(clusters.primary.store)
             primary = start_primary(clusters, served)
             self.assertTrue(primary.json("tiered", "check", *primary.store_words())["is_owner"])
-            check_bucket(primary, kept=DELETED_SEGMENTS)
+            check_bucket(primary)
             primary.change(3)  # It waits for uploads.
             self.assertLessEqual(set(before), set(objects_in(primary.store)))
             state, protections, ends = primary.each(Owner.copied_state), primary.each(Owner.protections), primary.each(last_uploaded)

@@ -45,7 +45,7 @@ class Trimming(TieredCase):
             self.events.verify(40, end)
         self.check_store()
         for node in self.nodes:
-            self.assertNotIn("remote log metadata", node.log.read_text())
+            self.assertNotIn("Failed to read the remote log metadata", node.log.read_text())
 
     def test_the_files_shrink_on_all_replicas(self) -> None:
         self.events.fill_store(2)

@@ -11,6 +11,7 @@
 #include "server/cli/tiered/store_inventory.h"
 #include "server/client/admin/broker_troubles.h"
 #include "server/client/admin/json_values.h"
+#include "server/client/links/deletion_client.h"
 #include "server/client/links/link_client.h"
 #include "server/client/tiering/remote_metadata_reader.h"
 #include "server/metadata/state/state_catalog.h"
@@ -114,6 +115,7 @@ class StoreCheck {
     starts_ = read_offsets(*layout, operations::kEarliestTimestamp);
     ends_ = read_offsets(*layout, operations::kLatestTimestamp);
     rolled_back_ = find_rolled_back_segments(inventory_);
+    find_kept_topics();
     judge_segments();
     add_losses();
     return std::move(found_);
@@ -363,6 +365,15 @@ class StoreCheck {
     found_.report["not_restored"] = to_link_json(lost);
   }
 
+  // The segments of a deleted topic are needed while it can be undeleted.  An earlier release does not list those.
+  void find_kept_topics() {
+    if (std::ranges::all_of(recorded_topics_, [this](const Uuid& id) { return names_.contains(id); })) return;
+    const auto listed = operations::ask_about_deletions(cluster_, "deleted", {});
+    if (!listed) return;
+    for (const json::value& one : listed->at("deletions").as_array())
+      if (const auto id = Uuid::parse(one.at("id").as_string())) kept_topics_.insert(*id);
+  }
+
   void judge_segments() {
     for (const auto& [stem, known] : known_)
       if (known.segment->state == storage::RemoteState::copy_finished && names_.contains(known.partition->topic_id))
@@ -373,7 +384,8 @@ class StoreCheck {
       const auto known = known_.find(stem);
       const storage::RemoteSegment* const segment = known == known_.end() ? nullptr : known->second.segment;
       if (changed_.contains(segment != nullptr ? segment->id : listed.name.id)) continue;
-      if (segment == nullptr || !names_.contains(listed.name.partition.topic_id)) {
+      const Uuid& topic_id = listed.name.partition.topic_id;
+      if (segment == nullptr || (!names_.contains(topic_id) && !kept_topics_.contains(topic_id))) {
         judge_unused(stem, listed);
       } else if (segment->state == storage::RemoteState::copy_finished) {
         ++count;
@@ -419,7 +431,8 @@ class StoreCheck {
   ClusterBackup backup_;
   std::vector<std::string> selected_;
   std::map<Uuid, std::string> names_;  // An undelete can have changed them.
-  std::set<Uuid> shared_topics_;       // Another cluster in the store has these ids too.
+  std::set<Uuid> kept_topics_;
+  std::set<Uuid> shared_topics_;  // Another cluster in the store has these ids too.
   std::map<operations::PartitionKey, std::multimap<Offset, Offset>> listed_ranges_;
   std::set<Uuid> recorded_topics_;
   std::set<Uuid> deleted_, rolled_back_;

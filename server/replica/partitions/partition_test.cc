@@ -405,6 +405,31 @@ TEST_F(PartitionTest, AnAppendThatRequiresAnEndFailsAfterAnotherAppend) {
   EXPECT_EQ(append_at(Offset{3}).end_offset(), Offset{4});
 }
 
+TEST_F(PartitionTest, AFollowerThatWasInSyncBeforeCompactionBeganKeepsItsLog) {
+  storage::LogConfig config;
+  config.delete_retention_ms = 1;
+  const auto partition = open(0, config);
+  lead(partition, kBoth, kBoth);
+  append(partition, 3, false);
+  const auto fetch = [&](std::int64_t offset) {
+    const OwnedBytes batch = storage::testing::make_batch({.base_offset = offset, .leader_epoch = 1});
+    return run(home(partition), partition->follower().append_fetched(batch, Epoch{1}, Offset{offset + 1}, Offset{0}));
+  };
+  follow(partition, 1);
+  ASSERT_TRUE(fetch(3));
+
+  const std::vector<NodeId> only_leader{NodeId{2}};
+  ASSERT_TRUE(
+      run(home(partition), partition->roles().become_follower({NodeId{2}, Epoch{1}, 2, kBoth, only_leader, {}, {}})));
+  config.cleanup_compact = true;
+  const auto compact = [&]() -> Task<void> { co_return partition->set_config(config, 1); };
+  run(home(partition), compact());
+  pass(milliseconds{1000});
+
+  ASSERT_TRUE(fetch(10));
+  EXPECT_EQ(partition->log().log_end_offset(), Offset{11});
+}
+
 TEST_F(PartitionTest, ACompactedTopicKeepsItsRecords) {
   storage::LogConfig config;
   config.cleanup_delete = false;

@@ -82,7 +82,6 @@ Task<LinkResult<>> StateMirror::run(MirrorPass& pass) {
     pass.report(is_standby(pass.link) ? LinkSeverity::warning : LinkSeverity::note, "not-copied", "protections",
                 "Protections are not copied. That needs Muir 0.3 on all nodes of both clusters, and DescribeConfigs on "
                 "the source cluster.");
-    next_announcement_ = {};
     co_return co_await announce_possible_losses(pass);
   }
 
@@ -110,11 +109,10 @@ Task<LinkResult<>> StateMirror::run(MirrorPass& pass) {
   co_return done;
 }
 
+// This runs in every pass, so that the names are as recent as the copied metadata.
 Task<LinkResult<>> StateMirror::announce_losses(MirrorPass& pass) {
-  constexpr int kPassesPerAnnouncement = 12;
   constexpr std::size_t kKindsMax = 100;
-  const Instant now = pass.context.shard().clock().now();
-  if (now < next_announcement_ || (!pass.is_dry && pass.link.phase != LinkPhase::copying)) co_return LinkResult<>();
+  if (!pass.is_dry && pass.link.phase != LinkPhase::copying) co_return LinkResult<>();
   const LinkCall call{"", std::string(kLossesVerb), boost::json::object()};
   const LinkReply reply = co_await pass.source.call_link(call);
   auto losses = reply ? from_link_json<AnnouncedLosses>(*reply) : reply.error();
@@ -125,9 +123,7 @@ Task<LinkResult<>> StateMirror::announce_losses(MirrorPass& pass) {
     name = printable_source_text(name);
     if (pass.is_dry) pass.report(LinkSeverity::note, "not-copied", name, fmt::format("A failover loses {}.", name));
   }
-  const auto done = co_await note_not_copied(pass, std::move(names));
-  if (done) next_announcement_ = now + kPassesPerAnnouncement * pass.settings.refresh_interval;
-  co_return done;
+  co_return co_await note_not_copied(pass, std::move(names));
 }
 
 }  // namespace muir::server
