@@ -42,6 +42,7 @@ Result<std::unique_ptr<Log>> Log::open(Disk& disk, LogOpenParams params, const C
   if (!loaded) return loaded.error();
   for (const auto& segment : log->state_.segments) segment->release_files();
   log->state_.snapshots.release_files();
+  log->truncator_.limit_cleaned_part();
   return log;
 }
 

@@ -40,6 +40,11 @@ class LogTruncator {
   // Returns the lowest offset that the log was truncated to since the last call.  The records above it are not cleaned,
   // even if the cleaner's checkpoint is higher.
   std::optional<Offset> take_lowest_truncation() { return std::exchange(lowest_truncation_, std::nullopt); }
+  // Called when the log is open.  Cleaning raises the mark first, so a higher checkpoint is of files that were replaced
+  // by older ones.  The mark therefore counts as a truncation.
+  void limit_cleaned_part() {
+    if (state_.mark.exists()) lowest_truncation_ = state_.mark.skips_end();
+  }
 
  private:
   Task<Result<std::int64_t>> truncate_in_turn(Offset offset);

@@ -247,6 +247,15 @@ TEST_F(MarkedLog, ATruncationIntoABatchLeavesNoDamage) {
   expect_to_open_unchanged(11, {8});
 }
 
+TEST_F(MarkedLog, NothingAboveTheMarkCountsAsCleanedAfterAStart) {
+  open(true);
+  log.reset();
+  open();
+  ASSERT_LT(log->gaps().skips_end(), log->log_end_offset());
+  EXPECT_EQ(log->truncator().take_lowest_truncation(), log->gaps().skips_end());
+  EXPECT_EQ(log->truncator().take_lowest_truncation(), std::nullopt);
+}
+
 TEST_F(MarkedLog, TheTimeOfAllDeletionsIsThatOfTheLastNote) {
   open(true);
   clock.advance(std::chrono::hours(48));

@@ -57,7 +57,9 @@ void Node::format(bool is_new_cluster) {
     arguments.no_initial_controllers = !is_new_cluster;
   }
   const auto run = [&arguments] { return server::run_format(arguments); };
-  while (Process::start(*machine_, "format", run).wait_for_exit() != 0) {
+  for (;;) {
+    formatter_ = &Process::start(*machine_, "format", run);
+    if (formatter_->wait_for_exit() == 0) return;
     if (is_new_cluster) violation("format failed", machine_->name);
     sleep_for(kPauseAfterFailure);
     write_settings(*machine_, settings());  // A power cut may have torn the file.
@@ -133,6 +135,7 @@ void Node::cut_power() {
   machine_->has_power = false;
   for (const auto& socket : network().sockets_of(*machine_)) socket->abort(0);
   process().kill();
+  if (formatter_ != nullptr) formatter_->kill();
   for (const auto& [name, disk] : machine_->disks)
     if (disk != layout_.store) disk->lose_power();
 }

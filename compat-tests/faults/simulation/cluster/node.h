@@ -93,6 +93,7 @@ class Node {
   TurnCheck check_;
   Machine* machine_ = nullptr;
   bool formats_at_start_ = false;
+  Process* formatter_ = nullptr;  // The last run of the format command.
   std::deque<Incarnation> incarnations_;
 };
 
