@@ -73,6 +73,14 @@ class BesideStandby(unittest.TestCase):
         self.east.muir("link", "reverse", "standby", "--source", self.west.node.address, "--yes")
         eventually(lambda: f"the bill {usage(at_primary)}", lambda: 100_000 < usage(at_primary)[1] == usage(at_standby)[1])
 
+    def test_the_name_of_a_reversed_link_gets_a_warning(self) -> None:
+        self.start()
+        self.west.muir("link", "failover", self.west.link, "--yes")
+        self.east.muir("link", "reverse", self.west.link, "--source", self.west.node.address, "--yes")
+        third = Site(self.root, "third").start(self.stack)
+        findings = third.json("link", "create", self.west.link, "--source", self.east.node.address, "--all-tenants")
+        self.assertIn("no reversed link has had", str([one for one in findings if one["severity"] == "warning"]))
+
     def test_a_copied_protection_does_not_bind_the_link(self) -> None:
         self.start()
         self.east.muir("topic", "protect", "plain")

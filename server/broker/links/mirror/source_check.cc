@@ -171,6 +171,12 @@ Task<void> check_notices(MirrorPass& pass) {
   const LinkCall call{pass.link.name, "source", to_link_json(SourceNotice{pass.link.generation})};
   const LinkReply reply = co_await pass.source.call_link(call);
   if (reply) co_return;
+  if (reply.error().is_invalid_call && !reply.error().is_unsupported)
+    co_return pass.report(
+        LinkSeverity::warning, "source-stays-open", "",
+        fmt::format("The source will not know of this link, and a switch does not close it. It says: {} "
+                    "A new link needs a name that no reversed link has had.",
+                    printable_source_text(reply.error().message)));
   pass.report(
       LinkSeverity::note, "source-stays-open", "",
       fmt::format(
