@@ -79,7 +79,7 @@ class BesideStandby(unittest.TestCase):
         self.east.muir("link", "reverse", self.west.link, "--source", self.west.node.address, "--yes")
         third = Site(self.root, "third").start(self.stack)
         findings = third.json("link", "create", self.west.link, "--source", self.east.node.address, "--all-tenants")
-        self.assertIn("no reversed link has had", str([one for one in findings if one["severity"] == "warning"]))
+        self.assertIn("no reversed link has had", str([one for one in findings if one["severity"] == "warning"]), findings)
 
     def test_a_copied_protection_does_not_bind_the_link(self) -> None:
         self.start()

@@ -25,10 +25,21 @@ class Segment:
     state: int = COPY_STARTED
 
 
+def values_in(metadata: Topic, partition: int) -> list[bytes]:
+    """Begins again if the partition is trimmed meanwhile."""
+    while True:
+        start = metadata.offset(EARLIEST, partition)
+        try:
+            return list(metadata.read(start, partition).values())
+        except AssertionError:
+            if metadata.offset(EARLIEST, partition) == start:
+                raise
+
+
 def segments_of(topic: Topic, state: int | None = COPY_FINISHED) -> list[Segment]:
     """Returns the topic's segments that are in this state now, or all of them."""
     with contextlib.closing(Topic(",".join(topic.addresses), METADATA_TOPIC)) as metadata:
-        values = [value for partition in range(PARTITIONS) for value in metadata.read(metadata.offset(EARLIEST, partition), partition).values()]
+        values = [value for partition in range(PARTITIONS) for value in values_in(metadata, partition)]
     segments: dict[bytes, Segment] = {}
     for cursor in map(Cursor, values):
         kind, _, (topic_id, _, segment_id) = cursor.take("3s"), cursor.compact_string(), cursor.take("16six16sx")
@@ -53,7 +64,7 @@ def finished_upload(topic: Topic, offset: int, timestamp_ms: int) -> tuple[bytes
 
 def outgrow(metadata: Topic, partition: int, count: int = 10_000) -> int:
     """Repeats the first update in a partition of the metadata topic, which changes nothing.  Returns the new end."""
-    values = metadata.read(metadata.offset(EARLIEST, partition), partition).values()
+    values = values_in(metadata, partition)
     batch = record_batch([next(value for value in values if value.startswith(UPDATE))] * 1000, int(time.time() * 1000))
     for _ in range(count // 1000):
         metadata.produce(batch, partition)

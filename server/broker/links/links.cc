@@ -43,7 +43,8 @@ LinkReply read_followed_state(const MetadataImage& image) {
 Task<LinkReply> announce_losses(MetadataImagePtr image, const Tiering* tiering, Pool& pool) {
   const bool compacts = tiering != nullptr && tiering->settings().compacts_by_default;
   const bool has_key = tiering != nullptr && !tiering->settings().secrets_key_file.empty();
-  const auto find = [&] { return find_state_losses(*image, compacts, has_key); };
+  const bool has_link = std::ranges::any_of(all_links(*image), is_unfinished);
+  const auto find = [&] { return find_state_losses(*image, compacts, has_key, has_link); };
   AnnouncedLosses losses;
   losses.lost = co_await pool.run(find);
   if (tiering == nullptr) losses.lost.by_restore.clear();

@@ -7,6 +7,7 @@
 #include "server/coordinator/group/group_record.h"
 #include "server/coordinator/host/coordinator_partitions.h"
 #include "server/metadata/image/record_codec.h"
+#include "server/metadata/links/link_record.h"
 #include "server/metadata/state/state_catalog.h"
 #include "server/metadata/state/system_topics.h"
 #include "storage/tiering/remote_records.h"
@@ -162,7 +163,8 @@ Task<void> StateUploader::upload_cluster(MetadataImagePtr image) {
       entries.back().second = key ? key->object : "no key";
     }
     entries.emplace_back("names.losses", "true");
-    for (std::string& name : find_state_losses(*image, compacts, !key_file.empty()).by_restore)
+    const bool has_link = std::ranges::any_of(all_links(*image), is_unfinished);
+    for (std::string& name : find_state_losses(*image, compacts, !key_file.empty(), has_link).by_restore)
       entries.emplace_back("lost", std::move(name));
     add_cluster(*image, entries);
   };

@@ -5,7 +5,6 @@
 
 #include "server/metadata/image/metadata_image.h"
 #include "server/metadata/image/record_frame.h"
-#include "server/metadata/links/link_record.h"
 #include "server/metadata/state/internal_topics.h"
 #include "server/metadata/state/link_resources.h"
 #include "server/metadata/state/protections.h"
@@ -118,16 +117,15 @@ constexpr std::pair<std::string_view, StateKind> kKindsOfMarks[] = {
     {kProducerIdsMark, StateKind::nodes},  // It tells this cluster's brokers what to skip.
     {kSchemaIdsMark, StateKind::schema_losses}};
 
-// The records of a source or of a deleted link are no loss, so only its topic shows a link.
-std::set<StateKind> existing_kinds(const MetadataImage& image, bool compacts_by_default) {
+// The records of a link show none, because a source has them too, and a deleted link leaves one behind.
+std::set<StateKind> existing_kinds(const MetadataImage& image, bool compacts_by_default, bool has_link) {
   std::set<StateKind> kinds;
   for (const auto& [resource, configs] : image.configs.all())
     if (const auto kind = kind_of(resource); kind && kind != StateKind::links) kinds.insert(*kind);
   for (const auto& [name, id] : image.topics.ids_by_name())
     kinds.insert(kind_of_log(image, name.name, compacts_by_default));
   if (kinds.contains(StateKind::tenant_settings)) kinds.insert(StateKind::tenant_access);
-  // A source has the records of links too, and a deleted link leaves one behind.
-  if (std::ranges::any_of(all_links(image), is_unfinished)) kinds.insert(StateKind::links);
+  if (has_link) kinds.insert(StateKind::links);
   if (image.scram.all().size() > 0) kinds.insert(StateKind::users);
   if (image.delegation_tokens.all().size() > 0) kinds.insert(StateKind::delegation_tokens);
   // The controller sets this default by itself.
@@ -244,9 +242,10 @@ std::vector<ConfigResource> resources_left_of(const MetadataImage& image, std::s
   return resources_with_mark(image, std::string(kSchemaIdsMark).append(prefix));
 }
 
-StateLosses find_state_losses(const MetadataImage& image, bool compacts_by_default, bool has_secrets_key) {
+StateLosses find_state_losses(const MetadataImage& image, bool compacts_by_default, bool has_secrets_key,
+                              bool has_link) {
   StateLosses losses;
-  for (const StateKind kind : existing_kinds(image, compacts_by_default)) {
+  for (const StateKind kind : existing_kinds(image, compacts_by_default, has_link)) {
     const StateRow& row = row_of(kind);
     if (row.standby == OnStandby::lost) losses.by_standby.emplace_back(row.name);
     if (row.restore == OnRestore::lost || (row.restore == OnRestore::needs_key && !has_secrets_key))

@@ -105,6 +105,8 @@ struct StateLosses {
   std::vector<std::string> by_standby;
   std::vector<std::string> by_restore;
 };
-StateLosses find_state_losses(const MetadataImage& image, bool compacts_by_default, bool has_secrets_key);
+// `has_link`: a link into this cluster is unfinished.
+StateLosses find_state_losses(const MetadataImage& image, bool compacts_by_default, bool has_secrets_key,
+                              bool has_link);
 
 }  // namespace muir::server

@@ -176,7 +176,7 @@ Task<void> check_notices(MirrorPass& pass) {
         LinkSeverity::warning, "source-stays-open", "",
         fmt::format("The source will not know of this link, and a switch does not close it. It says: {} "
                     "A new link needs a name that no reversed link has had.",
-                    printable_source_text(reply.error().message)));
+                    reply.error().message));
   pass.report(
       LinkSeverity::note, "source-stays-open", "",
       fmt::format(

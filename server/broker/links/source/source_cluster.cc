@@ -272,8 +272,10 @@ Task<LinkReply> SourceCluster::call_link(LinkCall link_call) {
   const auto received = co_await call_any<wire::IncrementalAlterConfigsResponse>(request);
   if (!received) co_return received.error();
   LinkReply reply = read_link_response(received->message);
-  if (!reply) co_return LinkError{printable_source_text(reply.error().message), reply.error().is_final};
-  co_return std::move(reply);
+  if (reply) co_return std::move(reply);
+  LinkError error = reply.error();
+  error.message = printable_source_text(error.message);
+  co_return error;
 }
 
 Task<LinkResult<SourceEnds>> SourceCluster::ends(std::vector<std::string> topics) {
