@@ -382,7 +382,10 @@ TEST_F(PartitionTest, RecordsAreNotDeletedUnderANoteThatAnUndeleteHasPreparedMea
   const auto remove = [&](Instant noted_at) {
     return run(home(partition), partition->upkeep().delete_records(Offset{2}, after(0), noted_at));
   };
-  const auto prepare = [&]() -> Task<void> { co_return partition->upkeep().note_undelete(); };
+  const auto prepare = [&]() -> Task<bool> {
+    partition->upkeep().note_undelete();
+    co_return true;
+  };
   const Instant before = after(0);
   run(home(partition), prepare());
   pass(milliseconds{1});
@@ -422,7 +425,10 @@ TEST_F(PartitionTest, AFollowerThatWasInSyncBeforeCompactionBeganKeepsItsLog) {
   ASSERT_TRUE(
       run(home(partition), partition->roles().become_follower({NodeId{2}, Epoch{1}, 2, kBoth, only_leader, {}, {}})));
   config.cleanup_compact = true;
-  const auto compact = [&]() -> Task<void> { co_return partition->set_config(config, 1); };
+  const auto compact = [&]() -> Task<bool> {
+    partition->set_config(config, 1);
+    co_return true;
+  };
   run(home(partition), compact());
   pass(milliseconds{1000});
 
