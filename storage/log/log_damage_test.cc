@@ -308,6 +308,26 @@ TEST(LogDamage, AFlippedBitOfASnapshotOrOfTheEpochsIsMended) {
   }
 }
 
+TEST(LogDamage, ARaisedEpochIsCorrectedBelowALogStartThatACrashHasUndone) {
+  for (const std::size_t damaged : {0U, 1U, 2U}) {
+    LogBench bench;
+    bench.open();
+    for (int i = 0; i < 6; ++i) {
+      bench.leader_epoch = Epoch{i / 4};
+      ASSERT_TRUE(bench.append({}));
+    }
+    const auto before = bench.log->leader_epochs().entries();
+    ASSERT_TRUE(bench.log->retention().increment_log_start_offset(Offset{4}).run_inline());
+    bench.log.reset();
+    const std::size_t batch_bytes = testing::make_batch({}).size();
+    bench.disk.flip_bit(kFirstSegment + ".log", damaged * batch_bytes + wire::kBatchMagicAt - 2, 6);
+
+    bench.open();
+
+    EXPECT_EQ(bench.log->leader_epochs().entries(), before) << damaged;
+  }
+}
+
 TEST(LogDamage, LostEpochsAreReadOutOfTheBatches) {
   LogBench bench;
   bench.open();

@@ -88,8 +88,12 @@ class NeighbourCheck {
     const auto next = co_await read_header_at(file_, batch.end_position(), size_bytes_);
     if (!next) co_return next.error();
     if (is_misplaced(header, *next)) co_return false;
-    const SurroundingEpochs around{epoch_, epochs_.epoch_for_offset(header.last_offset()),
-                                   *next ? (*next)->leader_epoch : rules_.next_epoch};
+    SurroundingEpochs around{epoch_, epochs_.epoch_for_offset(header.last_offset()),
+                             *next ? (*next)->leader_epoch : rules_.next_epoch};
+    // A crash can undo a rise of the log start.  The file then lacks the first batches, but none has a later epoch.
+    if (const auto first = epochs_.earliest();
+        !around.stored && rules_.trusts_epochs && first && first->epoch < header.leader_epoch)
+      around.stored = around.previous ? around.previous : around.next;
     if (rules_.may_cut && (rules_.trusts_epochs || around.next == around.stored) &&
         around.contradict(header.leader_epoch)) {
       header.leader_epoch = *around.stored;
