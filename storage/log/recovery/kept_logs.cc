@@ -339,6 +339,9 @@ Task<Result<void>> SegmentKeeper::complete_newest(bool closes, bool knows_end) {
     mark->knows_end = knows_end && is_live();
     if (closes && !copied) mark->is_whole = false;
     const auto stored = co_await store(path, *mark);
+    if (copied && stored) break;
+    const auto left = co_await log_.disk.status(path);
+    if (left && !*left) break;  // An undelete or a purge has taken it meanwhile.
     co_return copied ? stored : copied;
   }
   co_return ok();
