@@ -21,6 +21,7 @@ from harness.cluster.cluster import Cluster, Node
 from harness.cluster.machines import NetworkedMachine, make_bridge
 from harness.commands import must_muir
 from harness.fake_registry import framed
+from harness.freezing import freeze
 from harness.polling import eventually
 from harness.registry import ENABLED, Registry, avro_record
 
@@ -75,7 +76,7 @@ class Faults(RegistryCase):
                     make_progress()
                     machine.heal()
                 elif fault == "pause":
-                    node.process.send_signal(signal.SIGSTOP)
+                    freeze(node.process.pid)
                     make_progress()
                     node.process.send_signal(signal.SIGCONT)
                 else:
@@ -98,7 +99,7 @@ class Faults(RegistryCase):
         self.start(3, PATIENT).add("a", '"int"')
         leader = self.side.leader("_schemas")
         registry, follower = self.connect(leader.address), self.side.nodes[leader.node_id % 3]
-        follower.process.send_signal(signal.SIGSTOP)
+        freeze(follower.process.pid)
         self.fails(registry.try_add("b", '"long"'), 50002)
         follower.process.send_signal(signal.SIGCONT)
         self.assertEqual([registry.add("c", '"float"'), registry.add("b", '"long"')], [3, 2])
@@ -113,7 +114,7 @@ class Faults(RegistryCase):
             self.side.end(name)
         registry.add("t-value", '"int"')
         registry.get("/subjects")
-        self.side.nodes[2].process.send_signal(signal.SIGSTOP)
+        freeze(self.side.nodes[2].process.pid)
         with concurrent.futures.ThreadPoolExecutor() as pool:
             write = pool.submit(self.connect(self.side.addresses[1]).try_add, "t-value", '"long"')
             self.assertEqual((registry.get("/schemas/ids/1")["schema"], self.rejected("t", [framed(1, b"")])), ('"int"', {}))

@@ -17,6 +17,7 @@ import unittest.mock
 from harness.broker_process import Broker, muir_program
 from harness.commands import try_muir
 from harness.free_ports import free_ports
+from harness.freezing import freeze
 from harness.polling import eventually
 from harness.security.certificates import Authority
 from harness.security.sasl_broker import PASSWORD, SaslBroker
@@ -151,7 +152,7 @@ class Usage(unittest.TestCase):
                               stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
             assert process.stdout is not None
             self.assertEqual(process.stdout.readline(), "an order\n")
-            os.kill(broker.process.pid, signal.SIGSTOP)
+            freeze(broker.process.pid)
             process.terminate()
             printed = process.communicate()[1]
             os.kill(broker.process.pid, signal.SIGCONT)

@@ -10,7 +10,7 @@ import unittest
 from harness.commands import must_muir, try_muir
 from harness.polling import eventually
 from operations.state.probes import create_topics, records, register, usage, write
-from operations.state.sites import OPERATOR, TENANT, Owner, Site
+from operations.state.sites import NEIGHBOUR, OPERATOR, TENANT, Owner, Site
 
 
 class BesideStandby(unittest.TestCase):
@@ -72,6 +72,17 @@ class BesideStandby(unittest.TestCase):
         at_standby.muir("produce", "-t", "plain", given="x" * 100_000)
         self.east.muir("link", "reverse", "standby", "--source", self.west.node.address, "--yes")
         eventually(lambda: f"the bill {usage(at_primary)}", lambda: 100_000 < usage(at_primary)[1] == usage(at_standby)[1])
+
+    def test_a_tenant_that_is_deleted_after_a_failover_is_suspended_by_the_way_back(self) -> None:
+        self.start()
+        self.east.add_tenant(NEIGHBOUR)
+        eventually("the copy", lambda: self.west.has_tenant(NEIGHBOUR))
+        self.west.muir("link", "failover", self.west.link, "--yes")
+        self.west.muir("tenant", "delete", TENANT, "--yes")
+        self.east.muir("link", "reverse", self.west.link, "--source", self.west.node.address, "--yes")
+        self.east.muir("link", "status", self.west.link, "--wait")
+        states = [self.east.json("tenant", "describe", name)["state"] for name in (TENANT, NEIGHBOUR)]
+        self.assertEqual(states, ["suspended", "active"])
 
     def test_the_name_of_a_reversed_link_gets_a_warning(self) -> None:
         self.start()

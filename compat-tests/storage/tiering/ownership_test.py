@@ -17,6 +17,7 @@ from harness.free_ports import free_ports
 from harness.kafka_messages import produce
 from harness.live_files import file_contents, file_sizes
 from harness.meter import cpu_seconds
+from harness.freezing import freeze
 from harness.polling import eventually
 from harness.record_batch import record_batch
 from harness.s3_mock import S3Mock, failure
@@ -166,7 +167,7 @@ class Owners(RestoreCase):
             topic.fill_store(3)
             copy, copied = self.second_cluster(f"copy-{copies_running}")
             shutil.rmtree(copy.data)
-            original.process.send_signal(signal.SIGSTOP) if copies_running else original.stop()
+            freeze(original.process.pid) if copies_running else original.stop()
             shutil.copytree(original.data, copy.data)
             original.process.send_signal(signal.SIGCONT) if copies_running else original.start()
             self.wait_for_next_mark(original, "later")

@@ -281,6 +281,7 @@ void show_reversal(const json::value& result, Report& report) {
   if (!plan.kept_topics.empty())
     report.add_sentence("These topics stay, because the other cluster lacks them or has other topics of their names: " +
                         join(plan.kept_topics, ", "));
+  report.add_sentence("If the link copies all tenants, those that the other cluster lacks are suspended here.");
   report.add_sentence(result.at("is_dry_run").as_bool()
                           ? "It also deletes the link's groups and transactions here. Add --yes to do it."
                           : "Reversed the link. This cluster now copies from the other one.");

@@ -313,7 +313,8 @@ Task<LinkResult<>> MovingTenant::mirror_all(MirrorPass& pass) {
   co_return LinkResult<>();
 }
 
-// A tenant that the source lacks is suspended, and is no longer the link's.  Only the operator deletes it.
+// A tenant that the source lacks is suspended, and is no longer the link's.  Only the operator deletes it.  In a
+// reversal that holds for each tenant, because the source may have deleted it since its promotion.
 Task<LinkResult<>> MovingTenant::end_deleted(MirrorPass& pass) {
   const MetadataImagePtr image = pass.context.image();
   const ConfigMap& copied = mirrored_items(*image, pass.link.name);
@@ -325,17 +326,18 @@ Task<LinkResult<>> MovingTenant::end_deleted(MirrorPass& pass) {
     if (moved != nullptr && moved->settings.at("secret") == entry.settings.at("secret")) continue;
     pass.report(LinkSeverity::warning, "own-tenant", name,
                 "The source lacks this tenant. If it was deleted there, delete it here too.");
-    if (!copied.contains(tenant_item(entry.tenant->prefix()))) continue;
-    change.mirrored[tenant_item(entry.tenant->prefix())] = false;
-    suspensions.push_back(setting_record(name, "state", "suspended"));
+    const bool is_copied = copied.contains(tenant_item(entry.tenant->prefix()));
+    if (is_copied) change.mirrored[tenant_item(entry.tenant->prefix())] = false;
+    if (is_copied || (pass.is_reversing() && entry.tenant->settings().state == TenantState::active))
+      suspensions.push_back(setting_record(name, "state", "suspended"));
   }
   if (pass.is_dry || suspensions.empty()) co_return LinkResult<>();
   auto done = co_await check_source_is_whole(pass.context, pass.source, pass.link);
   if (done)
     log_warn("Suspending tenants that the source of a link lacks", field("link", pass.link.name),
-             field("count", suspensions.size()));
+             field("count", suspensions.size()), field("first", TenantKey::parse(suspensions.front().key)->tenant));
   if (done) done = co_await write_tenant_records(pass.context, std::move(suspensions));
-  if (done) done = co_await pass.commit(std::move(change));
+  if (done && !change.mirrored.empty()) done = co_await pass.commit(std::move(change));
   co_return done;
 }
 
