@@ -7,6 +7,7 @@
 #include "server/kraft/controller/controller_testing.h"
 #include "server/metadata/links/deletion_calls.h"
 #include "server/metadata/state/deletions.h"
+#include "server/metadata/state/link_resources.h"
 #include "server/metadata/state/protections.h"
 
 namespace muir::server {
@@ -187,6 +188,14 @@ TEST_F(RetentionChange, AMoveToABrokerWithALowerDefaultIsAChangeOfTheRetention) 
 }
 
 TEST_F(RetentionChange, RemovedRecordsReturnOnlyUnderTheLeadersThatHavePreparedThem) {
+  for (const int id : {2, 3, 4}) {
+    BrokerRegistration registration = *controller.image().cluster.broker(NodeId{id});
+    registration.features.emplace(kLinksFeature, FeatureRange{0, kLinksLevelOfUndo});
+    const RecordOptions options = controller.image().features.record_options();
+    RecordBatch records;
+    records.add(registration.to_record(options), register_broker_record_version(options.metadata_version));
+    append(records.take());
+  }
   EXPECT_TRUE(alter({of_topic("retention.ms", "1")}));
   const MetadataImage& image = controller.image();
   const DeletionNote note = note_for_records(image, *image.topics.find(StoredTopicView("audit"))).value();
