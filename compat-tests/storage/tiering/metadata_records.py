@@ -48,7 +48,7 @@ def segments_of(topic: Topic, state: int | None = COPY_FINISHED) -> list[Segment
         if kind == SEGMENT:
             start, last, broker = cursor.take("qqi16x")
             segments.setdefault(segment_id, Segment(start, last, broker, [cursor.take("i9x") for _ in range(cursor.uvarint() - 1)]))
-        else:
+        elif segment_id in segments:  # Its first record may be trimmed.
             segments[segment_id].state = max(segments[segment_id].state, cursor.data[-2])
     return [one for one in segments.values() if state in (None, one.state)]
 

@@ -32,6 +32,8 @@ class Trimming(TieredCase):
         overrides = [f"--override={key}={value}" for key, value in node.settings.items()]
         found = json.loads(must_muir("tiered", "check", node.file, *overrides, "-b", node.address, "--output", "json"))
         self.assertEqual((found["missing"], found["unlisted"], found["orphaned"]), ([], [], []))
+        for one in self.nodes:
+            self.assertNotIn("Failed to read the remote log metadata", one.log.read_text())
 
     def test_new_and_outdated_readers_find_the_stored_segments(self) -> None:
         end = self.events.fill_store(STORED_SEGMENTS + 3)
@@ -44,8 +46,6 @@ class Trimming(TieredCase):
             self.events.reassign([leader])
             self.events.verify(40, end)
         self.check_store()
-        for node in self.nodes:
-            self.assertNotIn("Failed to read the remote log metadata", node.log.read_text())
 
     def test_the_files_shrink_on_all_replicas(self) -> None:
         self.events.fill_store(2)

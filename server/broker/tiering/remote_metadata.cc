@@ -324,10 +324,12 @@ Task<void> RemoteMetadata::trim(PartitionId place) {
 Task<bool> RemoteMetadata::rewrite(Table& table, PartitionKey key) {
   constexpr std::size_t kBatchSegmentsMax = 200;
   constexpr int kConflictsMax = 20;
+  constexpr std::chrono::milliseconds kConflictPause{50};  // The other broker's batch is committed meanwhile.
   const PartitionId place = table.replay.partition().index;
   Offset end = kNoOffset;
   int conflicts = 0;
   for (std::optional<Offset> from = kNoOffset; from;) {
+    if (conflicts > 0) co_await context_.pauses.sleep(kConflictPause);
     const bool is_read = co_await catch_up(place, context_.now(), end);
     const auto turn = co_await table.reads.turn();
     if (!is_read || loaded_table(place) == nullptr || context_.is_stopping) co_return false;
@@ -345,8 +347,9 @@ Task<bool> RemoteMetadata::rewrite(Table& table, PartitionKey key) {
     conflicts = appended ? 0 : conflicts + 1;
     if (!appended && (appended.error().code != wire::ErrorCode::OFFSET_OUT_OF_RANGE || conflicts > kConflictsMax))
       co_return false;
-    if (appended) from = rest;
-    end = appended ? *appended : table.replay.end() + 1;
+    if (!appended) continue;
+    from = rest;
+    end = *appended;
   }
   co_return true;
 }

@@ -42,8 +42,8 @@ class RemoteMetadata {
                    storage::RemoteState state);
 
   // Called by the leader of `place` after a catch_up(), one call at a time.  If most records are of deleted segments,
-  // it writes those of the others again.  A later call deletes what lies before them.  The next call repeats a failed
-  // one.
+  // it writes those of the others again.  A later call deletes what lies before them.  Failures are repeated when the
+  // partition has grown.
   Task<void> trim(PartitionId place);
 
   // Returns the partitions of the metadata topic that this broker leads.
