@@ -44,13 +44,21 @@ class Simulation(unittest.TestCase):
         return dict(re.findall(r"seed (\S+) passed with the digest (\w+)", result.stdout))
 
     def test_a_seed_replays_exactly_whatever_ran_before(self):
-        scenarios = ["1", "1/1", "1:1", "2", "3", "133", "1000000", "2000000"]
+        scenarios = ["1", "1/1", "1:1", "2", "3", "133", "1000000", "2000000", "40000000001"]
         digests = self.run_scenarios(*scenarios)
         self.assertEqual(len(set(digests.values())), len(scenarios))
         self.assertEqual(self.run_scenarios(*reversed(scenarios)), digests)
 
     def test_the_scenarios_that_have_found_faults_pass(self):
         self.run_scenarios(*(line.split()[0] for line in entries("regressions.txt")))
+
+    def test_the_rules_of_fetch_sessions_apply_to_each_case(self):
+        cases = set()
+        for seed in range(40_000_000_000, 40_000_000_010):
+            output = subprocess.check_output([PROGRAM, "show", str(seed)], text=True, errors="replace")
+            cases.update(re.findall(r"(\w+)=", re.findall(r"verified sessions: (.*)", output)[0]))
+        self.assertEqual(cases, {"early", "expired", "records", "leader", "deletion", "followers",
+                                 "revoked", "withheld", "restored", "former_id", "served"})
 
     def test_a_malformed_scenario_is_rejected(self):
         for text in ("x", "1/", "1:2,,3", "-1", ""):

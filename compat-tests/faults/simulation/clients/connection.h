@@ -38,6 +38,7 @@ class Connection {
   }
 
   const server::NodeAddress& address() const { return address_; }
+  int descriptor() const { return socket_.get(); }  // Negative while it is not connected.
   void close() { socket_ = OwnedFd(); }
 
  private:

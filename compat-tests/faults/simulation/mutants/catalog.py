@@ -32,6 +32,13 @@ BROKEN_RULES: dict[str, Mutant] = {
         "const Offset held_by_majority = ends[{+MUTANT ? 0 : +}ends.size() / 2];"]},
 }
 
+# Each breaks a rule of fetch sessions.
+BROKEN_SESSIONS: dict[str, Mutant] = {
+    "loses_wakeups_between_shards": {"server/replica/fetching/fetch_watches.cc": [
+        "if (wait_ != nullptr{+ && !MUTANT+}) wait_->moved();"]},
+    "keeps_verdicts_of_old_acls": {"server/handlers/fetch.cc": [".acl_version = {+MUTANT ? 0 : +}"]},
+}
+
 # Each restores a bug that the product once had.
 UNDONE_FIXES: dict[str, Mutant] = {
     # Records or metadata are lost.
@@ -109,7 +116,7 @@ UNDONE_FIXES: dict[str, Mutant] = {
 }
 
 # The simulation has to notice these.
-SIMULATION_MUTANTS = BROKEN_RULES | UNDONE_FIXES
+SIMULATION_MUTANTS = BROKEN_RULES | BROKEN_SESSIONS | UNDONE_FIXES
 
 # The history checker of faults/exactly_once has to notice these in a real broker.
 TRANSACTION_MUTANTS: dict[str, Mutant] = {

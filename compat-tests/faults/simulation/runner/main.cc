@@ -2,6 +2,7 @@
 // test compat/simulation/tiered tier=deep seconds=900 cpus=1: {build}/cluster_simulation 1000000 30
 // test compat/simulation/losses tier=deep seconds=900 cpus=1: {build}/cluster_simulation 20000000000 40
 // test compat/simulation/undamaged tier=deep seconds=900 cpus=1: {build}/cluster_simulation 30000000000 30
+// test compat/simulation/sessions tier=deep seconds=900 cpus=1: {build}/cluster_simulation 40000000000 40
 // test compat/simulation/linked tier=deep seconds=900 cpus=1: {build}/cluster_simulation 2000000 6
 // test compat/simulation/standby tier=deep seconds=900 cpus=1: {build}/cluster_simulation 2500000 10
 // test compat/simulation/undelete tier=deep seconds=900 cpus=1: {build}/cluster_simulation 2750000 20

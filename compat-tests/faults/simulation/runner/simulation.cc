@@ -28,6 +28,7 @@ constexpr Duration kLinkedFaultsLength = 25s;
 constexpr std::uint64_t kFirstDenseSeed = 10'000'000'000;
 constexpr std::uint64_t kFirstFreeSeed = 2 * kFirstDenseSeed;
 constexpr std::uint64_t kFirstUndamagedSeed = 3 * kFirstDenseSeed;
+constexpr std::uint64_t kFirstSessionSeed = 4 * kFirstDenseSeed;
 constexpr int kFaultsOfOneClusterMax = 1000;  // The numbers of those at the destination of a link are higher.
 
 struct WorkloadKind {
@@ -54,17 +55,26 @@ constexpr WorkloadKind kLinkedWorkloadKinds[] = {
 
 constexpr WorkloadKind kFreeWorkloadKinds[] = {{"keyed", keyed_transactions, 40}, {"single", single_replicas, 15}};
 
+constexpr WorkloadKind kSessionWorkloadKinds[] = {{"sessions", fetch_sessions, 100},
+                                                  {"producers", idempotent_producers, 30}};
+
 bool has_free_faults(const Scenario& scenario) {
   return scenario.seed / kFirstDenseSeed == kFirstFreeSeed / kFirstDenseSeed;
 }
 bool is_undamaged(const Scenario& scenario) {
   return scenario.seed / kFirstDenseSeed == kFirstUndamagedSeed / kFirstDenseSeed;
 }
+bool has_sessions(const Scenario& scenario) {
+  return scenario.seed / kFirstDenseSeed == kFirstSessionSeed / kFirstDenseSeed;
+}
+// Only without faults is there a bound for the fetches of followers.
+bool has_no_faults(const Scenario& scenario) { return has_sessions(scenario) && scenario.seed % 4 == 0; }
 bool has_tiering(const Scenario& scenario) {
-  return !is_undamaged(scenario) && is_tiered(scenario.seed % kFirstDenseSeed);
+  return !is_undamaged(scenario) && !has_sessions(scenario) && is_tiered(scenario.seed % kFirstDenseSeed);
 }
 bool has_link(const Scenario& scenario) {
-  return !has_free_faults(scenario) && !is_undamaged(scenario) && is_linked(scenario.seed % kFirstDenseSeed);
+  return !has_free_faults(scenario) && !is_undamaged(scenario) && !has_sessions(scenario) &&
+         is_linked(scenario.seed % kFirstDenseSeed);
 }
 
 bool has_standby(const Scenario& scenario) { return has_link(scenario) && scenario.seed % 1'000'000 >= 500'000; }
@@ -82,10 +92,11 @@ Schedule with_chosen_faults(Schedule schedule, const Scenario& scenario) {
 Schedule schedule_of(const Scenario& scenario) {
   const Random random = Random(scenario.seed).branch("faults");
   if (is_undamaged(scenario)) return with_chosen_faults(draw_harmless_faults(random), scenario);
-  auto draw = scenario.seed < kFirstDenseSeed ? Schedule::draw : Schedule::draw_dense;
+  auto draw = scenario.seed < kFirstDenseSeed || has_sessions(scenario) ? Schedule::draw : Schedule::draw_dense;
   if (has_free_faults(scenario)) draw = Schedule::draw_free;
   Schedule schedule = draw(random, has_tiering(scenario) ? tiering_faults() : std::vector<FaultKind>());
   if (has_link(scenario) && random.branch("healthy source").percent(40)) schedule.entries.clear();
+  if (has_no_faults(scenario)) schedule.entries.clear();
   return with_chosen_faults(std::move(schedule), scenario);
 }
 
@@ -109,6 +120,9 @@ class Simulation {
                  cluster_.broker_addresses()} {
     if (has_free_faults(scenario)) prepare_free_faults();
     if (has_tiering(scenario)) cluster_.layout.store = std::make_shared<Disk>();
+    if (has_no_faults(scenario)) cluster_.layout.common["replica.fetch.wait.max.ms"] = "1500";
+    context_.cluster = &cluster_;
+    has_sessions_ = has_sessions(scenario);
     is_undamaged_ = is_undamaged(scenario);
     has_standby_ = has_standby(scenario);
     undeletes_ = has_standby_ && scenario.seed % 1'000'000 >= 750'000;
@@ -163,6 +177,7 @@ class Simulation {
       context_.tiered_topic = draw_tiered_topic_settings(random_.branch("tiered topic"));
     }
     std::vector<WorkloadKind> kinds(std::begin(kWorkloadKinds), std::end(kWorkloadKinds));
+    if (has_sessions_) kinds.assign(std::begin(kSessionWorkloadKinds), std::end(kSessionWorkloadKinds));
     if (cluster_.layout.has_free_faults) {
       std::erase_if(kinds, [](const WorkloadKind& kind) { return kind.create == feature_upgrade; });
       kinds.insert(kinds.end(), std::begin(kFreeWorkloadKinds), std::end(kFreeWorkloadKinds));
@@ -225,6 +240,7 @@ class Simulation {
   bool has_standby_ = false;
   bool undeletes_ = false;
   bool is_undamaged_ = false;
+  bool has_sessions_ = false;
 };
 
 }  // namespace

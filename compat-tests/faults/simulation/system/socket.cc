@@ -205,6 +205,12 @@ void Socket::silence() {
   if (const auto peer = peer_.lock()) peer->is_silenced_ = true;
 }
 
+bool Socket::is_intact() const {
+  const auto is_open = [](const Socket& side) { return side.state_ == State::connected && !side.has_sent_end_; };
+  const std::shared_ptr<Socket> peer = peer_.lock();
+  return !is_silenced_ && is_open(*this) && peer && is_open(*peer);
+}
+
 std::uint32_t Socket::events() const {
   std::uint32_t events = 0;
   if (error_ != 0) events |= EPOLLERR;

@@ -47,6 +47,8 @@ class Socket final : public OpenFile, public std::enable_shared_from_this<Socket
   // Drops all further packets of this connection in both directions, as a firewall does that has forgotten it.
   void silence();
   bool is_silenced() const { return is_silenced_; }
+  // Returns whether both sides are open, and the connection is not silenced.
+  bool is_intact() const;
 
   // Returns for how long the oldest unacknowledged segment has been retransmitted.
   Duration retransmission_time() const;

@@ -9,6 +9,8 @@
 
 namespace muir::simulation {
 
+class Cluster;
+
 inline constexpr const char* kMovedTopic = "moved";
 
 // Describes the cluster to a workload.  It outlives the workload.
@@ -29,6 +31,7 @@ struct WorkloadContext {
   std::optional<Link> link;                         // `bootstrap` then has its proxies, and `brokers` its source.
 
   std::vector<server::NodeAddress> racks;  // The broker of "rack-1" and so on.  Empty without racks.
+  Cluster* cluster = nullptr;              // For checks that compare responses with the state of the nodes.
 
   // Returns the settings of a topic that is tiered if the cluster is.
   Settings with_tiering(Settings own) const {
@@ -71,6 +74,7 @@ WorkloadPtr streams_groups(const WorkloadContext& context, Random random);
 WorkloadPtr administration(const WorkloadContext& context, Random random);
 WorkloadPtr rejected_requests(const WorkloadContext& context, Random random);
 WorkloadPtr access_control(const WorkloadContext& context, Random random);
+WorkloadPtr fetch_sessions(const WorkloadContext& context, Random random);
 WorkloadPtr feature_upgrade(const WorkloadContext& context, Random random);
 
 }  // namespace muir::simulation
