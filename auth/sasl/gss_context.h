@@ -10,13 +10,6 @@ namespace muir::auth {
 
 struct GssError {
   std::string reason = {};  // For the log; no secret, but names that the client chose.
-
-  GssError() = default;
-  static GssError of(std::string why) {
-    GssError error;
-    error.reason = std::move(why);
-    return error;
-  }
 };
 
 template <class T>

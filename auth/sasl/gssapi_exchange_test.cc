@@ -25,13 +25,13 @@ class FakeContext final : public GssContext {
  public:
   explicit FakeContext(Script script) : script_(std::move(script)) {}
   GssResult<Accepted> accept(ByteView) override {
-    if (at_ == script_.accepts.size()) return GssError::of("nothing more");
+    if (at_ == script_.accepts.size()) return GssError{"nothing more"};
     return script_.accepts[at_++];
   }
   GssResult<std::string> wrap(ByteView message) override { return "[" + std::string(as_text(message)) + "]"; }
   GssResult<std::string> unwrap(ByteView token) override {
     const std::string_view text = as_text(token);
-    if (!text.starts_with('[') || !text.ends_with(']') || text.size() < 2) return GssError::of("not protected");
+    if (!text.starts_with('[') || !text.ends_with(']') || text.size() < 2) return GssError{"not protected"};
     return std::string(text.substr(1, text.size() - 2));
   }
   GssResult<std::string> peer() override { return script_.peer; }

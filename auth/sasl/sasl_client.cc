@@ -9,9 +9,9 @@
 #include <sasl/sasl.h>
 #include <sasl/saslplug.h>
 
-#include "auth/sasl/client_ticket.h"
 #include "auth/sasl/cyrus_library.h"
 #include "auth/sasl/digest.h"
+#include "auth/sasl/gss_handles.h"
 #include "auth/sasl/scram_client.h"
 #include "auth/sasl/scram_credential.h"
 #include "wire/codec/base64.h"
@@ -35,6 +35,32 @@ std::string not_installed(const std::string& mechanism) {
 
 void note_plugin(client_sasl_mechanism_t* /*mechanism*/, sasl_info_callback_stage_t stage, void* is_found) {
   if (stage == SASL_INFO_LIST_MECH) *static_cast<bool*>(is_found) = true;
+}
+
+std::string kerberos_reason(OM_uint32 minor) {
+  OM_uint32 ignored = 0, more = 0;
+  GssBuffer reason;
+  ::gss_display_status(&ignored, minor, GSS_C_MECH_CODE, const_cast<gss_OID>(gss_mech_krb5), &more, &reason.value);
+  return reason.text();
+}
+
+// Finds the ticket of `principal` in the ticket cache of the process, or, if `keytab` is not empty, requests one with
+// the key in that file and keeps it in memory.  Blocks.
+SaslClient::Result<void> acquire_ticket(const std::string& principal, const std::string& keytab,
+                                        GssCredential& ticket) {
+  OM_uint32 minor = 0;
+  GssName name;
+  gss_buffer_desc text{principal.size(), const_cast<char*>(principal.data())};
+  OM_uint32 major = ::gss_import_name(&minor, &text, const_cast<gss_OID>(GSS_KRB5_NT_PRINCIPAL_NAME), &name.value);
+  if (GSS_ERROR(major)) return "the Kerberos principal " + principal + " is malformed: " + kerberos_reason(minor);
+
+  gss_key_value_element_desc elements[] = {{"client_keytab", keytab.c_str()}, {"ccache", "MEMORY:muir"}};
+  const gss_key_value_set_desc store{2, elements};
+  gss_OID_set_desc mechanisms{1, const_cast<gss_OID>(gss_mech_krb5)};
+  major = ::gss_acquire_cred_from(&minor, name.value, GSS_C_INDEFINITE, &mechanisms, GSS_C_INITIATE,
+                                  keytab.empty() ? nullptr : &store, &ticket.value, nullptr, nullptr);
+  if (GSS_ERROR(major)) return "there is no Kerberos ticket for " + principal + ": " + kerberos_reason(minor);
+  return {};
 }
 
 }  // namespace
@@ -81,7 +107,7 @@ struct SaslClient::Session {
                                          {SASL_CB_AUTHNAME, callback(&get_name), this},
                                          {SASL_CB_PASS, callback(&get_secret), this},
                                          {SASL_CB_LIST_END, nullptr, nullptr}};
-  std::optional<ClientTicket> ticket;  // Outlives the connection, which uses it.
+  GssCredential ticket;  // Outlives the connection, which uses it.
   cyrus::ConnectionPtr connection;
   std::optional<ScramClient> scram;  // Takes the place of the connection.
 };
@@ -108,10 +134,9 @@ SaslClient::Result<SaslClient> SaslClient::begin(Login login) {
   session.connection.reset(connection);
   if (outcome != SASL_OK) return session.problem(outcome);
   if (session.login.mechanism == "GSSAPI" && !session.login.user.empty()) {
-    auto ticket = ClientTicket::acquire(session.login.user, session.login.keytab);
-    if (!ticket) return ticket.error();
-    session.ticket.emplace(std::move(*ticket));
-    ::sasl_setprop(connection, SASL_GSS_CREDS, session.ticket->get());
+    const auto acquired = acquire_ticket(session.login.user, session.login.keytab, session.ticket);
+    if (!acquired) return acquired.error();
+    ::sasl_setprop(connection, SASL_GSS_CREDS, session.ticket.value);
   }
   // TLS encrypts, if anything does: no security layer.
   sasl_security_properties_t properties{};
