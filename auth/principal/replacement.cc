@@ -1,5 +1,6 @@
 #include "auth/principal/replacement.h"
 
+#include <cctype>
 #include <vector>
 
 #include <re2/re2.h>
@@ -44,6 +45,14 @@ void append_replacement(std::string_view replacement, const std::vector<re2::Str
 }
 
 }  // namespace
+
+std::string in_case(std::string text, Case wanted) {
+  if (wanted == Case::as_is) return text;
+  for (char& c : text)
+    c = static_cast<char>(wanted == Case::lower ? std::tolower(static_cast<unsigned char>(c))
+                                                : std::toupper(static_cast<unsigned char>(c)));
+  return text;
+}
 
 std::string replace_matches(const std::string& text, const re2::RE2& pattern, std::string_view replacement,
                             Occurrences occurrences) {

@@ -6,8 +6,6 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
-#include "auth/principal/letter_case.h"
-#include "auth/principal/replacement.h"
 #include "wire/base/java_integer.h"
 
 namespace muir::auth {
@@ -24,10 +22,7 @@ std::optional<std::string> given(re2::StringPiece group) {
 
 // Null for none.
 Pattern compile(const std::optional<std::string>& text) {
-  if (!text) return nullptr;
-  re2::RE2::Options options;
-  options.set_log_errors(false);
-  return std::make_shared<const re2::RE2>(*text, options);
+  return text ? std::make_shared<const re2::RE2>(*text, re2::RE2::Quiet) : nullptr;
 }
 
 // `format` with $n replaced by the n-th of `parts`; none if there is no such part, or a $ has no number.
@@ -54,40 +49,14 @@ std::optional<std::string> if_simple(std::string name) {
 
 }  // namespace
 
-std::optional<KerberosName> parse_kerberos_name(std::string_view principal) {
-  static const re2::RE2 kName("([^/@]*)(?:/([^/@]*))?@([^/@]*)");
-  if (principal.find('@') == std::string_view::npos)
-    return KerberosName{std::string(principal), std::nullopt, std::nullopt};
-  re2::StringPiece primary, instance, realm;
-  if (!re2::RE2::FullMatch(re2::StringPiece(principal.data(), principal.size()), kName, &primary, &instance, &realm))
-    return std::nullopt;
-  return KerberosName{std::string(primary), given(instance), std::string(realm)};
+std::optional<std::string> KerberosShortNamer::Rule::apply(const std::vector<std::string>& parts,
+                                                           const std::string& default_realm) const {
+  if (is_default) return parts[0] == default_realm ? std::optional(parts[1]) : std::nullopt;
+  if (parts.size() - 1 != components) return std::nullopt;
+  const auto base = fill(format, parts);
+  if (!base || (match != nullptr && !re2::RE2::FullMatch(*base, *match))) return std::nullopt;
+  return in_case(from == nullptr ? *base : replace_matches(*base, *from, to, occurrences), letters);
 }
-
-struct KerberosShortNamer::Rule {
-  bool is_default = false;
-  std::size_t components = 0;
-  std::string format;
-  Pattern match;  // Null: every principal with so many components.
-  Pattern from;   // Null: nothing is rewritten.
-  std::string to;
-  Occurrences occurrences = Occurrences::first;
-  Case letters = Case::as_is;
-
-  // `parts`: the realm, the primary, and the instance if there is one.
-  std::optional<std::string> apply(const std::vector<std::string>& parts, const std::string& default_realm) const {
-    if (is_default) return parts[0] == default_realm ? std::optional(parts[1]) : std::nullopt;
-    if (parts.size() - 1 != components) return std::nullopt;
-    const auto base = fill(format, parts);
-    if (!base || (match != nullptr && !re2::RE2::FullMatch(*base, *match))) return std::nullopt;
-    return in_case(from == nullptr ? *base : replace_matches(*base, *from, to, occurrences), letters);
-  }
-};
-
-KerberosShortNamer::KerberosShortNamer() = default;
-KerberosShortNamer::KerberosShortNamer(KerberosShortNamer&&) noexcept = default;
-KerberosShortNamer& KerberosShortNamer::operator=(KerberosShortNamer&&) noexcept = default;
-KerberosShortNamer::~KerberosShortNamer() = default;
 
 BasicResult<KerberosShortNamer::Rule, std::string> KerberosShortNamer::parse_rule(const std::string& text) {
   static const re2::RE2 kRule(R"(RULE:\[(\d+):([^\]]*)\](?:\(([^)]*)\))?(?:s/([^/]*)/([^/]*)/(g)?)?/?([LU])?)");
@@ -128,11 +97,15 @@ BasicResult<KerberosShortNamer, std::string> KerberosShortNamer::parse(const std
 }
 
 std::optional<std::string> KerberosShortNamer::user_of(std::string_view principal) const {
-  const auto name = parse_kerberos_name(principal);
-  if (!name || name->primary.empty()) return std::nullopt;
-  if (!name->realm) return if_simple(name->primary);
-  std::vector<std::string> parts{*name->realm, name->primary};
-  if (name->instance) parts.push_back(*name->instance);
+  // primary[/instance][@REALM], as Kafka takes a principal apart.
+  static const re2::RE2 kName("([^/@]*)(?:/([^/@]*))?@([^/@]*)");
+  if (principal.find('@') == std::string_view::npos) return if_simple(std::string(principal));
+  re2::StringPiece primary, instance, realm;
+  if (!re2::RE2::FullMatch(re2::StringPiece(principal.data(), principal.size()), kName, &primary, &instance, &realm) ||
+      primary.empty())
+    return std::nullopt;
+  std::vector<std::string> parts{std::string(realm), std::string(primary)};
+  if (given(instance)) parts.emplace_back(instance);
   for (const Rule& rule : rules_) {
     if (const auto user = rule.apply(parts, default_realm_)) return if_simple(*user);
   }

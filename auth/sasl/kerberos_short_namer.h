@@ -6,19 +6,10 @@
 #include <string_view>
 #include <vector>
 
+#include "auth/principal/replacement.h"
 #include "wire/base/result.h"
 
 namespace muir::auth {
-
-// primary[/instance][@REALM], as Kafka takes a principal apart.
-struct KerberosName {
-  std::string primary;
-  std::optional<std::string> instance;
-  std::optional<std::string> realm;
-};
-
-// None if there is more than one / or @.
-std::optional<KerberosName> parse_kerberos_name(std::string_view principal);
 
 // sasl.kerberos.principal.to.local.rules: which user a Kerberos principal is.  `DEFAULT` takes the primary of a
 // principal of the default realm; `RULE:[n:format](regex)s/pattern/replacement/g/L` makes a text of a principal with n
@@ -30,16 +21,25 @@ class KerberosShortNamer {
   static BasicResult<KerberosShortNamer, std::string> parse(const std::vector<std::string>& rules,
                                                             std::string default_realm);
 
-  KerberosShortNamer(KerberosShortNamer&&) noexcept;
-  KerberosShortNamer& operator=(KerberosShortNamer&&) noexcept;
-  ~KerberosShortNamer();
-
   // None when no rule applies, or the one that does makes no simple name: then nobody is let in.
   std::optional<std::string> user_of(std::string_view principal) const;
 
  private:
-  struct Rule;
-  KerberosShortNamer();
+  struct Rule {
+    // `parts`: the realm, the primary, and the instance if there is one.
+    std::optional<std::string> apply(const std::vector<std::string>& parts, const std::string& default_realm) const;
+
+    bool is_default = false;
+    std::size_t components = 0;
+    std::string format;
+    std::shared_ptr<const re2::RE2> match;  // Null: every principal with so many components.
+    std::shared_ptr<const re2::RE2> from;   // Null: nothing is rewritten.
+    std::string to;
+    Occurrences occurrences = Occurrences::first;
+    Case letters = Case::as_is;
+  };
+
+  KerberosShortNamer() = default;
   static BasicResult<Rule, std::string> parse_rule(const std::string& text);
   std::string default_realm_;
   std::vector<Rule> rules_;

@@ -5,26 +5,9 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
-#include "auth/principal/letter_case.h"
-#include "auth/principal/replacement.h"
+#include "wire/base/text.h"
 
 namespace muir::auth {
-struct PrincipalMapper::Rule {
-  std::shared_ptr<const re2::RE2> pattern;  // Null: DEFAULT.
-  std::string replacement;
-  Case letters = Case::as_is;
-
-  std::optional<std::string> apply(const std::string& name) const {
-    if (pattern == nullptr) return name;
-    if (!re2::RE2::FullMatch(name, *pattern)) return std::nullopt;
-    return in_case(replace_matches(name, *pattern, replacement, Occurrences::all), letters);
-  }
-};
-
-PrincipalMapper::PrincipalMapper() = default;
-PrincipalMapper::PrincipalMapper(PrincipalMapper&&) noexcept = default;
-PrincipalMapper& PrincipalMapper::operator=(PrincipalMapper&&) noexcept = default;
-PrincipalMapper::~PrincipalMapper() = default;
 
 TlsResult<PrincipalMapper::Rule> PrincipalMapper::parse_rule(std::string_view text) {
   static const re2::RE2 kRule(R"(DEFAULT|RULE:((?:\\.|[^\\/])*)/((?:\\.|[^\\/])*)/([LU]?))");
@@ -33,9 +16,7 @@ TlsResult<PrincipalMapper::Rule> PrincipalMapper::parse_rule(std::string_view te
     return TlsError{fmt::format("Invalid rule: `{}`", text)};
   Rule rule;
   if (text == "DEFAULT") return rule;
-  re2::RE2::Options options;
-  options.set_log_errors(false);
-  rule.pattern = std::make_shared<const re2::RE2>(pattern, options);
+  rule.pattern = std::make_shared<const re2::RE2>(pattern, re2::RE2::Quiet);
   if (!rule.pattern->ok())
     return TlsError{fmt::format("Invalid rule: `{}`: the pattern is not supported: {}", text, rule.pattern->error())};
   rule.replacement = replacement;
@@ -47,12 +28,7 @@ TlsResult<PrincipalMapper::Rule> PrincipalMapper::parse_rule(std::string_view te
 // A comma ends a rule where no shorter reading is possible: the pattern of a rule has commas of its own.
 TlsResult<PrincipalMapper> PrincipalMapper::parse(std::string_view rules) {
   static const re2::RE2 kNext(R"(\s*(DEFAULT|RULE:(?:\\.|[^\\/])*/(?:\\.|[^\\/])*/[LU]?.*?|.*?)\s*(?:,\s*|$))");
-  const auto trimmed = [](std::string_view text) {
-    while (!text.empty() && static_cast<unsigned char>(text.front()) <= ' ') text.remove_prefix(1);
-    while (!text.empty() && static_cast<unsigned char>(text.back()) <= ' ') text.remove_suffix(1);
-    return text;
-  };
-  rules = trimmed(rules);
+  rules = trim(rules);
   PrincipalMapper mapper;
   re2::StringPiece left(rules.data(), rules.size());
   re2::StringPiece text;
@@ -68,8 +44,12 @@ TlsResult<PrincipalMapper> PrincipalMapper::parse(std::string_view rules) {
 }
 
 std::optional<std::string> PrincipalMapper::user_of(const std::string& distinguished_name) const {
-  for (const Rule& rule : rules_)
-    if (auto user = rule.apply(distinguished_name)) return user;
+  for (const Rule& rule : rules_) {
+    if (rule.pattern == nullptr) return distinguished_name;
+    if (re2::RE2::FullMatch(distinguished_name, *rule.pattern))
+      return in_case(replace_matches(distinguished_name, *rule.pattern, rule.replacement, Occurrences::all),
+                     rule.letters);
+  }
   return std::nullopt;
 }
 

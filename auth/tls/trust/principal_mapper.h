@@ -6,11 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "auth/principal/replacement.h"
 #include "auth/tls/base/tls_error.h"
-
-namespace re2 {
-class RE2;
-}
 
 namespace muir::auth {
 
@@ -22,16 +19,17 @@ class PrincipalMapper {
  public:
   static TlsResult<PrincipalMapper> parse(std::string_view rules);
 
-  PrincipalMapper(PrincipalMapper&&) noexcept;
-  PrincipalMapper& operator=(PrincipalMapper&&) noexcept;
-  ~PrincipalMapper();
-
   // Nothing when no rule applies: then nobody is let in.
   std::optional<std::string> user_of(const std::string& distinguished_name) const;
 
  private:
-  struct Rule;
-  PrincipalMapper();
+  struct Rule {
+    std::shared_ptr<const re2::RE2> pattern;  // Null: DEFAULT.
+    std::string replacement;
+    Case letters = Case::as_is;
+  };
+
+  PrincipalMapper() = default;
   static TlsResult<Rule> parse_rule(std::string_view text);
   std::vector<Rule> rules_;
 };
