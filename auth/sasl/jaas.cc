@@ -1,11 +1,10 @@
 #include "auth/sasl/jaas.h"
 
 #include <algorithm>
-#include <cctype>
 #include <utility>
 
-#include "auth/sasl/jaas_module.h"
 #include "auth/sasl/jaas_tokens.h"
+#include "wire/base/text.h"
 
 namespace muir::auth {
 namespace {
@@ -20,10 +19,7 @@ constexpr std::string_view kFlags[] = {"required", "requisite", "sufficient", "o
 constexpr std::string_view kSigns = "=;,";
 
 bool is_flag(std::string_view word) {
-  return std::ranges::any_of(kFlags, [word](std::string_view flag) {
-    return std::ranges::equal(flag, word,
-                              [](char a, char b) { return a == std::tolower(static_cast<unsigned char>(b)); });
-  });
+  return std::ranges::any_of(kFlags, [word](std::string_view flag) { return equals_ignoring_case(flag, word); });
 }
 
 bool is_value(const std::optional<JaasToken>& token) {

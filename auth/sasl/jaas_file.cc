@@ -33,15 +33,6 @@ std::optional<std::string> expand(std::string_view text, const JaasFile::Propert
   }
 }
 
-std::string expand_all(JaasOptions& options, const JaasFile::Properties& properties) {
-  for (auto& [name, value] : options) {
-    auto expanded = expand(value, properties);
-    if (!expanded) return fmt::format("the option {} names a ${{property}} that KAFKA_OPTS does not define", name);
-    value = std::move(*expanded);
-  }
-  return {};
-}
-
 }  // namespace
 
 JaasFile::Result JaasFile::parse(std::string_view text, const Properties& properties) {
@@ -58,9 +49,13 @@ JaasFile::Result JaasFile::parse(std::string_view text, const Properties& proper
       if (!class_name) return failure("a section does not end with `};`");
       if (class_name->is_sign('}')) break;
       LoginModule module{class_name->text, {}};
-      auto problem = read_jaas_options(tokens, module.options);
-      if (problem.empty()) problem = expand_all(module.options, properties);
-      if (!problem.empty()) return failure(problem);
+      if (const auto problem = read_jaas_options(tokens, module.options); !problem.empty()) return failure(problem);
+      for (auto& [option, value] : module.options) {
+        auto expanded = expand(value, properties);
+        if (!expanded)
+          return failure(fmt::format("the option {} names a ${{property}} that KAFKA_OPTS does not define", option));
+        value = std::move(*expanded);
+      }
       modules.push_back(std::move(module));
     }
     const auto closed = tokens.next();

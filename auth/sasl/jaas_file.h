@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "auth/sasl/jaas_module.h"
+#include "auth/sasl/jaas.h"
 
 namespace muir::auth {
 

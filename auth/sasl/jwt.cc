@@ -31,9 +31,8 @@ struct Jws {
 };
 
 std::optional<json::object> object_of(std::string_view part) {
-  boost::system::error_code error;
-  json::value value = json::parse(as_text(wire::from_base64url(part)), error);
-  if (error || !value.is_object()) return std::nullopt;
+  json::value value = json_members::parse_or_null(as_text(wire::from_base64url(part)));
+  if (!value.is_object()) return std::nullopt;
   return std::move(value.get_object());
 }
 

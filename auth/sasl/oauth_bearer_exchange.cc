@@ -30,33 +30,21 @@ std::optional<std::string_view> token_of(std::string_view auth) {
   return token;
 }
 
-struct Header {
-  std::string authorization_id;
-  std::string_view rest;
-};
+}  // namespace
 
-// n,[a=authzid], and the separator.
-std::optional<Header> read_header(std::string_view message) {
+std::optional<OAuthBearerMessage> parse_oauth_bearer_message(std::string_view message) {
+  // n,[a=authzid], and the separator.
   if (!message.starts_with("n,")) return std::nullopt;
   const auto comma = message.find(',', 2);
   if (comma == std::string_view::npos || comma + 1 == message.size() || message[comma + 1] != kSeparator)
     return std::nullopt;
-  Header header{{}, message.substr(comma + 2)};
-  const std::string_view authzid = message.substr(2, comma - 2);
-  if (authzid.empty()) return header;
-  auto name = authzid.starts_with("a=") ? unescape_sasl_name(authzid.substr(2)) : std::nullopt;
-  if (!name) return std::nullopt;
-  header.authorization_id = std::move(*name);
-  return header;
-}
-
-}  // namespace
-
-std::optional<OAuthBearerMessage> parse_oauth_bearer_message(std::string_view message) {
-  auto header = read_header(message);
-  if (!header) return std::nullopt;
-  OAuthBearerMessage parsed{std::move(header->authorization_id), {}};
-  std::string_view rest = header->rest;
+  OAuthBearerMessage parsed;
+  if (const std::string_view authzid = message.substr(2, comma - 2); !authzid.empty()) {
+    auto name = authzid.starts_with("a=") ? unescape_sasl_name(authzid.substr(2)) : std::nullopt;
+    if (!name) return std::nullopt;
+    parsed.authorization_id = std::move(*name);
+  }
+  std::string_view rest = message.substr(comma + 2);
   bool has_token = false;
   while (!rest.empty() && rest.front() != kSeparator) {
     const auto end = rest.find(kSeparator);

@@ -45,21 +45,6 @@ bool is_extension(std::string_view attribute) {
          std::ranges::all_of(attribute.substr(equals + 1), is_value_char);
 }
 
-// The rest of a client-first message: the nonce and what Kafka calls extensions.
-bool read_nonce_and_extensions(Attributes& attributes, ScramClientFirst& first) {
-  if (!attributes.begins_with("r=")) return false;
-  first.nonce = attributes.next().substr(2);
-  if (!is_nonce(first.nonce)) return false;
-  constexpr std::string_view kTokenAuth = "tokenauth=";
-  while (!attributes.at_end()) {
-    const std::string_view extension = attributes.next();
-    if (!is_extension(extension)) return false;
-    if (extension.starts_with(kTokenAuth))
-      first.is_token_authenticated = equals_ignoring_case(extension.substr(kTokenAuth.size()), "true");
-  }
-  return true;
-}
-
 }  // namespace
 
 std::optional<std::string> unescape_sasl_name(std::string_view name) {
@@ -97,7 +82,16 @@ std::optional<ScramClientFirst> parse_scram_client_first(std::string_view messag
   auto user = unescape_sasl_name(attributes.next().substr(2));
   if (!user || attributes.at_end()) return std::nullopt;
   first.user = std::move(*user);
-  if (!read_nonce_and_extensions(attributes, first)) return std::nullopt;
+  if (!attributes.begins_with("r=")) return std::nullopt;
+  first.nonce = attributes.next().substr(2);
+  if (!is_nonce(first.nonce)) return std::nullopt;
+  constexpr std::string_view kTokenAuth = "tokenauth=";
+  while (!attributes.at_end()) {
+    const std::string_view extension = attributes.next();
+    if (!is_extension(extension)) return std::nullopt;
+    if (extension.starts_with(kTokenAuth))
+      first.is_token_authenticated = equals_ignoring_case(extension.substr(kTokenAuth.size()), "true");
+  }
   return first;
 }
 
