@@ -33,8 +33,10 @@ int create_one(BIO* bio) {
   return 1;
 }
 
-const BIO_METHOD* method() {
-  static const BIO_METHOD* const made = [] {
+}  // namespace
+
+BIO* ByteBio::create() {
+  static const BIO_METHOD* const method = [] {
     BIO_METHOD* const m = ::BIO_meth_new(::BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "bytes");
     ::BIO_meth_set_write(m, write);
     ::BIO_meth_set_read(m, read);
@@ -42,12 +44,8 @@ const BIO_METHOD* method() {
     ::BIO_meth_set_create(m, create_one);
     return m;
   }();
-  return made;
+  return ::BIO_new(method);
 }
-
-}  // namespace
-
-BIO* ByteBio::create() { return ::BIO_new(method()); }
 void ByteBio::attach(BIO* bio, ByteBio* io) { ::BIO_set_data(bio, io); }
 
 }  // namespace muir::auth

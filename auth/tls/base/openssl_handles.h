@@ -28,6 +28,11 @@ using Pkcs12Ptr = std::unique_ptr<PKCS12, FreeWith<PKCS12_free>>;
 using ContextPtr = std::unique_ptr<SSL_CTX, FreeWith<SSL_CTX_free>>;
 using SslPtr = std::unique_ptr<SSL, FreeWith<SSL_free>>;
 
+inline bool has_issued(X509* issuer, X509* certificate) {
+  return ::X509_NAME_cmp(::X509_get_subject_name(issuer), ::X509_get_issuer_name(certificate)) == 0 &&
+         ::X509_verify(certificate, ::X509_get0_pubkey(issuer)) == 1;
+}
+
 inline CertificatePtr share(X509* certificate) {
   ::X509_up_ref(certificate);
   return CertificatePtr(certificate);

@@ -37,11 +37,6 @@ StoreDigest sha1(std::initializer_list<ByteView> pieces) {
   return digest;
 }
 
-struct StoreHeader {
-  std::uint32_t version = 0;
-  std::uint32_t entries = 0;
-};
-
 TlsError broken() { return {"the JKS store is truncated or damaged"}; }
 
 // One certificate: from version 2 on its type stands before it.
@@ -80,16 +75,15 @@ TlsResult<KeyPtr> open_key(ByteView der, std::string_view alias, std::string_vie
   return key;
 }
 
-TlsResult<> read_key_entry(StoreCursor& cursor, const StoreHeader& header, const Password& password, std::string alias,
+TlsResult<> read_key_entry(StoreCursor& cursor, std::uint32_t version, const Password& password, std::string alias,
                            StoreContents& contents) {
   KeyEntry entry;
   entry.alias = std::move(alias);
-  cursor.skip(8);  // When it was made.
   const ByteView der = cursor.sized_bytes();
   const std::uint32_t count = cursor.number();
   if (cursor.has_failed() || count > kStoredChainMax) return broken();
   for (std::uint32_t i = 0; i < count; ++i) {
-    auto certificate = read_certificate(cursor, header.version);
+    auto certificate = read_certificate(cursor, version);
     if (!certificate) return certificate.error();
     entry.chain.push_back(std::move(*certificate));
   }
@@ -103,45 +97,31 @@ TlsResult<> read_key_entry(StoreCursor& cursor, const StoreHeader& header, const
   return {};
 }
 
-TlsResult<> read_certificate_entry(StoreCursor& cursor, const StoreHeader& header, StoreContents& contents) {
-  cursor.skip(8);  // When it was made.
-  auto certificate = read_certificate(cursor, header.version);
-  if (!certificate) return certificate.error();
-  contents.trusted.push_back(std::move(*certificate));
-  return {};
-}
-
-TlsResult<> read_entry(StoreCursor& cursor, const StoreHeader& header, std::uint32_t tag, const Password& key_password,
-                       std::string alias, StoreContents& contents) {
-  switch (tag) {
-    case kKeyTag:
-      return read_key_entry(cursor, header, key_password, std::move(alias), contents);
-    case kCertificateTag:
-      return read_certificate_entry(cursor, header, contents);
-    case kSecretKeyTag:  // Nothing that TLS could use.
-      cursor.skip(8);    // When it was made.
-      skip_java_object(cursor);
-      return {};
-    default:
-      return broken();
-  }
-}
-
 TlsResult<StoreContents> read_entries(ByteView body, const Password& key_password) {
   StoreCursor cursor(body);
   cursor.skip(4);  // The magic.
-  const StoreHeader header{cursor.number(), cursor.number()};
-  if (cursor.has_failed() || header.entries > kEntriesMax) return broken();
-  if (header.version != 1 && header.version != 2)
-    return TlsError{fmt::format("the JKS store has version {}: only versions 1 and 2 are supported", header.version)};
+  const std::uint32_t version = cursor.number();
+  const std::uint32_t entries = cursor.number();
+  if (cursor.has_failed() || entries > kEntriesMax) return broken();
+  if (version != 1 && version != 2)
+    return TlsError{fmt::format("the JKS store has version {}: only versions 1 and 2 are supported", version)};
   StoreContents contents;
   std::vector<std::string> aliases;
-  for (std::uint32_t i = 0; i < header.entries; ++i) {
+  for (std::uint32_t i = 0; i < entries; ++i) {
     const std::uint32_t tag = cursor.number();
-    std::string alias = cursor.text();
-    aliases.push_back(alias);
-    const auto read = read_entry(cursor, header, tag, key_password, std::move(alias), contents);
-    if (!read) return read.error();
+    const std::string& alias = aliases.emplace_back(cursor.text());
+    cursor.skip(8);  // When it was made.
+    if (tag == kKeyTag) {
+      if (auto read = read_key_entry(cursor, version, key_password, alias, contents); !read) return read.error();
+    } else if (tag == kCertificateTag) {
+      auto certificate = read_certificate(cursor, version);
+      if (!certificate) return certificate.error();
+      contents.trusted.push_back(std::move(*certificate));
+    } else if (tag == kSecretKeyTag) {
+      skip_java_object(cursor);  // Nothing that TLS could use.
+    } else {
+      return broken();
+    }
   }
   if (!cursor.is_at_end()) return broken();
   contents.keys = in_key_manager_order(std::move(contents.keys), hashtable_order(aliases));

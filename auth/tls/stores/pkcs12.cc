@@ -174,20 +174,15 @@ TlsResult<Found> take_safes(PKCS12* store, const Password& store_password, const
   return found;
 }
 
-bool is_signed_by(X509* certificate, X509* issuer) {
-  return ::X509_NAME_cmp(::X509_get_issuer_name(certificate), ::X509_get_subject_name(issuer)) == 0 &&
-         ::X509_verify(certificate, ::X509_get0_pubkey(issuer)) == 1;
-}
-
 // From the key's own certificate up to where the store ends, or to one that signed itself.
 std::vector<CertificatePtr> chain_from(const Found& found, X509* own) {
   std::vector<CertificatePtr> chain;
   chain.push_back(share(own));
   while (chain.size() <= found.certificates.size()) {
     X509* const last = chain.back().get();
-    if (is_signed_by(last, last)) break;
+    if (has_issued(last, last)) break;
     const auto issuer = std::ranges::find_if(
-        found.certificates, [&](const auto& other) { return is_signed_by(last, other.certificate.get()); });
+        found.certificates, [&](const auto& other) { return has_issued(other.certificate.get(), last); });
     if (issuer == found.certificates.end()) break;
     chain.push_back(share(issuer->certificate.get()));
   }
@@ -228,11 +223,6 @@ StoreContents assemble(Found found) {
   return contents;
 }
 
-bool opens_with(PKCS12* store, const std::string& password) {
-  return with_password(password,
-                       [&](const char* text, int size) { return ::PKCS12_verify_mac(store, text, size) == 1; });
-}
-
 }  // namespace
 
 TlsResult<StoreContents> read_pkcs12(ByteView file, const Password& store_password, const Password& key_password) {
@@ -245,7 +235,10 @@ TlsResult<StoreContents> read_pkcs12(ByteView file, const Password& store_passwo
   allow_old_ciphers();
   const std::string password = store_password.value_or("");
   if (password.size() > kPasswordBytesMax) return TlsError{"the store's password is longer than 1024 bytes"};
-  if (store_password && ::PKCS12_mac_present(store.get()) != 0 && !opens_with(store.get(), password))
+  const auto has_right_mac = [&](const char* text, int size) {
+    return ::PKCS12_verify_mac(store.get(), text, size) == 1;
+  };
+  if (store_password && ::PKCS12_mac_present(store.get()) != 0 && !with_password(password, has_right_mac))
     return TlsError{fmt::format("the PKCS12 store's password is wrong ({})", openssl_reason())};
   auto found = take_safes(store.get(), store_password, key_password);
   if (!found) return found.error();

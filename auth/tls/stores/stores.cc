@@ -84,19 +84,16 @@ TlsResult<StoreContents> with_key(TlsResult<KeyEntry> entry) {
   return contents;
 }
 
-TlsResult<StoreContents> read_pem_file(const TlsSettings::Store& store, const Password& key_password) {
-  const auto text = read_file("keystore", store);
-  if (!text) return text.error();
-  auto contents = with_key(read_pem_key(*text, *text, key_password));
-  if (!contents) return in_file("keystore", store, contents.error().message);
-  return contents;
-}
-
 TlsResult<StoreContents> read_key_store(const TlsSettings& settings) {
   const TlsSettings::Store& store = settings.keystore;
   if (settings.key) return with_key(read_pem_key(*store.certificates, *settings.key, settings.key_password));
-  if (is_pem(store)) return read_pem_file(store, settings.key_password);
-  return read_java_store("keystore", store, settings.key_password ? settings.key_password : store.password);
+  if (!is_pem(store))
+    return read_java_store("keystore", store, settings.key_password ? settings.key_password : store.password);
+  const auto text = read_file("keystore", store);
+  if (!text) return text.error();
+  auto contents = with_key(read_pem_key(*text, *text, settings.key_password));
+  if (!contents) return in_file("keystore", store, contents.error().message);
+  return contents;
 }
 
 TlsResult<StoreContents> trusting(TlsResult<std::vector<CertificatePtr>> certificates) {

@@ -19,11 +19,6 @@ int index_of_revocations() {
   return index;
 }
 
-bool has_issued(X509* issuer, X509* certificate) {
-  return ::X509_NAME_cmp(::X509_get_subject_name(issuer), ::X509_get_issuer_name(certificate)) == 0 &&
-         ::X509_verify(certificate, ::X509_get0_pubkey(issuer)) == 1;
-}
-
 bool has_signed(X509* issuer, X509_CRL* list) {
   return ::X509_NAME_cmp(::X509_get_subject_name(issuer), ::X509_CRL_get_issuer(list)) == 0 &&
          ::X509_CRL_verify(list, ::X509_get0_pubkey(issuer)) == 1;
