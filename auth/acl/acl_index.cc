@@ -16,15 +16,10 @@ std::string_view stored_name(const Acl& acl) { return acl.is_wildcard() ? std::s
 bool is_stored_as_prefix(const Acl& acl) { return acl.pattern_type != PatternType::LITERAL || acl.is_wildcard(); }
 
 // The length keeps a name from being taken for a part of the principal.
-void append_head(std::string& key, ResourceType type, std::size_t principal_bytes) {
-  key += static_cast<char>(type);
-  key += static_cast<char>(principal_bytes >> 8 & 0xff);
-  key += static_cast<char>(principal_bytes & 0xff);
-}
-
 std::string principal_key(const Acl& acl) {
-  std::string key;
-  append_head(key, acl.resource_type, acl.principal.size());
+  const std::size_t bytes = acl.principal.size();
+  std::string key{static_cast<char>(acl.resource_type), static_cast<char>(bytes >> 8 & 0xff),
+                  static_cast<char>(bytes & 0xff)};
   key += acl.principal;
   key += stored_name(acl);
   return key;
@@ -123,14 +118,14 @@ bool AclIndex::remove(const Acl& acl) {
   return true;
 }
 
-AclIndex::Tree::Cursor AclIndex::of_principal(const Tree& tree, ResourceType type, std::string_view principal_type,
-                                              std::string_view principal_name, bool& exists) {
+std::optional<AclIndex::Tree::Cursor> AclIndex::of_principal(ResourceType type, std::string_view principal_type,
+                                                             std::string_view principal_name) const {
   const std::size_t bytes = principal_type.size() + 1 + principal_name.size();
   const char head[] = {static_cast<char>(type), static_cast<char>(bytes >> 8 & 0xff), static_cast<char>(bytes & 0xff)};
-  Tree::Cursor cursor(tree);
-  exists = cursor.descend({head, sizeof head}) && cursor.descend(principal_type) && cursor.descend(":") &&
-           cursor.descend(principal_name);
-  return cursor;
+  Tree::Cursor cursor(by_principal_);
+  const bool exists = cursor.descend({head, sizeof head}) && cursor.descend(principal_type) && cursor.descend(":") &&
+                      cursor.descend(principal_name);
+  return exists ? std::optional(cursor) : std::nullopt;
 }
 
 // Looks at the leaves on the way along a resource's name, from the wildcard to the name itself.
@@ -143,10 +138,9 @@ struct AclIndex::Search {
   Match denying{};
 
   void among(std::string_view principal_type, std::string_view principal_name, bool is_of_everybody) {
-    bool exists = false;
-    auto cursor = of_principal(index.by_principal_, resource.type, principal_type, principal_name, exists);
-    if (!exists) return;
-    cursor.descend(resource.name, [&](const Entries& entries, std::size_t walked) {
+    auto cursor = index.of_principal(resource.type, principal_type, principal_name);
+    if (!cursor) return;
+    cursor->descend(resource.name, [&](const Entries& entries, std::size_t walked) {
       const std::string_view name = walked == 0 ? kEverything : resource.name.substr(0, walked);
       look(entries.prefixed,
            {nullptr, walked == 0 ? PatternType::LITERAL : PatternType::PREFIXED, name, is_of_everybody});
@@ -211,13 +205,11 @@ bool AclIndex::allows_on_any(const Subject& who, Operation operation, ResourceTy
     });
   };
   const auto collect = [&](std::string_view principal_type, std::string_view principal_name) {
-    bool exists = false;
-    const auto cursor = of_principal(by_principal_, type, principal_type, principal_name, exists);
-    if (!exists) return;
-    cursor.for_each([&](std::string_view name, const Entries& entries) {
+    const auto cursor = of_principal(type, principal_type, principal_name);
+    if (!cursor) return;
+    cursor->for_each([&](std::string_view name, const Entries& entries) {
       take(entries.prefixed, PatternType::PREFIXED, name);
       take(entries.literal, PatternType::LITERAL, name);
-      return true;
     });
   };
   collect(kEverybodyType, kEverybodyName);

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -83,8 +84,8 @@ class AclIndex {
   struct Patterns;
   using Tree = PrefixTree<Entries>;
 
-  static Tree::Cursor of_principal(const Tree& tree, ResourceType type, std::string_view principal_type,
-                                   std::string_view principal_name, bool& exists);
+  std::optional<Tree::Cursor> of_principal(ResourceType type, std::string_view principal_type,
+                                           std::string_view principal_name) const;
 
   Tree by_principal_;               // Keys: type, length of the principal, principal, name.
   PrefixTree<Counts> by_resource_;  // Keys: type, name.

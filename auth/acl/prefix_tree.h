@@ -84,9 +84,8 @@ class PrefixTree {
     }
 
     // Calls `visit(rest, leaf)` for every key that begins with what was walked; `rest` is what the key has beyond it.
-    // Ends early, with false, when `visit` answers false.
     template <class Visit>
-    bool for_each(Visit visit) const {
+    void for_each(Visit visit) const {
       struct Place {
         const Node* node;
         std::size_t above;  // Length of the key before the node's edge.
@@ -99,10 +98,9 @@ class PrefixTree {
         ahead.pop_back();
         rest.resize(above);
         rest.append(std::exchange(is_first, false) ? std::string_view(node->edge).substr(in_edge_) : node->edge);
-        if (!node->leaf.empty() && !visit(std::string_view(rest), node->leaf)) return false;
+        if (!node->leaf.empty()) visit(std::string_view(rest), node->leaf);
         for (std::size_t i = node->children.size(); i-- > 0;) ahead.push_back({&*node->children[i], rest.size()});
       }
-      return true;
     }
 
    private:

@@ -19,10 +19,7 @@ using Model = std::map<std::string, int>;
 
 Model contents(const Tree& tree) {
   Model keys;
-  Tree::Cursor(tree).for_each([&](std::string_view key, const Count& count) {
-    keys[std::string(key)] = count.value;
-    return true;
-  });
+  Tree::Cursor(tree).for_each([&](std::string_view key, const Count& count) { keys[std::string(key)] = count.value; });
   return keys;
 }
 
