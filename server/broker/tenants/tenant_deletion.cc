@@ -25,7 +25,7 @@ std::string state_left_of(const TenantTable::Entry& entry, const MetadataImage& 
   if (const auto link = unfinished_link_into(cluster, prefix)) return "the deletion of the link " + *link;
   if (const auto topics = count_topics(cluster, prefix).topics; topics > 0) return fmt::format("{} topics", topics);
   if (!deletions_with_prefix(cluster, prefix).empty()) return "the purge of its deleted topics";
-  if (!groups_with_configs(cluster, prefix).empty()) return "the settings of groups";
+  if (!names_with_configs(cluster, ConfigResourceType::GROUP, prefix).empty()) return "the settings of groups";
   if (const auto left = resources_left_of(cluster, prefix); !left.empty())
     return std::string(row_of(*kind_of(left.front())).name);
   const std::int64_t mark = sweep_mark(cluster);

@@ -48,7 +48,7 @@ Task<void> delete_topics(ControllerChannel& controller, const MetadataImage& ima
 
 Task<void> delete_group_configs(ControllerChannel& controller, const MetadataImage& image, const std::string& prefix) {
   wire::AlterConfigsRequest request;
-  for (const std::string_view group : groups_with_configs(image, prefix)) {
+  for (const std::string_view group : names_with_configs(image, ConfigResourceType::GROUP, prefix)) {
     if (request.resources.size() == kRemovedAtOnceMax / 10) break;  // A group can have several settings.
     auto& resource = request.resources.emplace_back();
     resource.resource_type = static_cast<std::int8_t>(ConfigResourceType::GROUP);

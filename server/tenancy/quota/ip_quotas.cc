@@ -100,21 +100,14 @@ Task<void> IpQuotas::look_up_next() {
     if (warnings_.admits(now))
       log_warn("Failed to look up the host of a connection quota: trying again", field("host", host),
                field("left_out", warnings_.left_out()));
-  } else if (resolved.addresses.empty()) {
-    set_address(host, "");
-    log_warn("Ignored a connection quota: its host name does not resolve", field("host", host));
   } else {
-    set_address(host, printed_address(resolved.addresses.front()));
+    const bool resolves = !resolved.addresses.empty();
+    const std::string address = resolves ? printed_address(resolved.addresses.front()) : "";
+    if (std::exchange(hosts_.at(host).address, address) != address) has_unapplied_address_ = true;
+    if (!resolves) log_warn("Ignored a connection quota: its host name does not resolve", field("host", host));
   }
   // Applying takes time for each quota, so it waits for the end of a series of successful look-ups.
   if (has_unapplied_address_ && (is_silent || due_.empty())) apply_rates();
-}
-
-void IpQuotas::set_address(const std::string& host, std::string address) {
-  std::string& known = hosts_.at(host).address;
-  if (known == address) return;
-  known = std::move(address);
-  has_unapplied_address_ = true;
 }
 
 void IpQuotas::apply_rates() {

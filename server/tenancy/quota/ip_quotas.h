@@ -47,7 +47,6 @@ class IpQuotas final : Timer {
   Task<void> run();
   Task<void> read_quotas();
   Task<void> look_up_next();
-  void set_address(const std::string& host, std::string address);
   void apply_rates();
 
   const Resolve resolve_;

@@ -23,19 +23,16 @@ QuotaScope::QuotaScope(std::vector<Shard*> shards, Windows windows, std::size_t 
     parts_.push_back(std::make_unique<Part>(windows.client, entities_max));
 }
 
-void QuotaScope::Part::forget_unused(Instant now) {
-  if (now - looked_at < kLookInterval) return;
-  looked_at = now;
-  std::erase_if(shares, [now](const auto& item) {
-    return item.second.use_count() == 1 && now - item.second->last_used() >= kShareKept;
-  });
-}
-
 std::shared_ptr<QuotaShare> QuotaScope::share(const QuotaEntity& entity) {
   Part& part = *parts_[Shard::current()->id().value];
   const auto found = part.shares.find(entity);
   if (found != part.shares.end()) return found->second;
-  part.forget_unused(Shard::current()->clock().now());
+  if (const Instant now = Shard::current()->clock().now(); now - part.looked_at >= kLookInterval) {
+    part.looked_at = now;
+    std::erase_if(part.shares, [now](const auto& item) {
+      return item.second.use_count() == 1 && now - item.second->last_used() >= kShareKept;
+    });
+  }
   const QuotaEntity key = part.shares.size() < entities_max_ ? entity : QuotaSensors::overflow_of(entity.type);
   auto& share = part.shares[key];
   if (share) return share;

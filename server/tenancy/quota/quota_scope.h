@@ -37,12 +37,11 @@ class QuotaScope {
  private:
   struct Part {
     Part(QuotaWindows windows, std::size_t entities_max) : sensors(windows, entities_max) {}
-    void forget_unused(Instant now);
 
     QuotaSensors sensors;  // The sensors of the entities that this shard owns.
     // Shares of the entities that connections of this shard have used recently.
     std::unordered_map<QuotaEntity, std::shared_ptr<QuotaShare>> shares;
-    Instant looked_at{};  // The time of the last forget_unused().
+    Instant looked_at{};  // When unused shares were last removed.
   };
 
   const std::vector<Shard*> shards_;

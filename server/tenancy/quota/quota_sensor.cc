@@ -16,19 +16,9 @@ QuotaSensor::QuotaSensor(QuotaEntity entity, QuotaWindows windows, std::int64_t 
       windows_(windows),
       rate_(is_of_mutations() ? kMetricWindows : windows),
       bucket_(windows),
-      throttle_times_(kMetricWindows),
+      throttle_sum_(kMetricWindows),
+      throttle_count_(kMetricWindows),
       last_used_ms_(now_ms) {}
-
-void QuotaSensor::Average::record(double value, std::int64_t now_ms) {
-  sum_.record(value, now_ms);
-  count_.record(1, now_ms);
-}
-
-// Both rates have the same windows, so their quotient is the quotient of the sums.
-double QuotaSensor::Average::measure(std::int64_t now_ms) {
-  const double count = count_.measure(now_ms);
-  return count > 0 ? sum_.measure(now_ms) / count : 0;
-}
 
 void QuotaSensor::record_only(double value, double bound, std::int64_t now_ms) {
   bound_ = bound;
@@ -54,11 +44,14 @@ QuotaSensor::Mutation QuotaSensor::mutate(double permits, Mode mode, double boun
 }
 
 void QuotaSensor::throttled(std::int64_t throttle_ms, std::int64_t now_ms) {
-  throttle_times_.record(static_cast<double>(throttle_ms), now_ms);
+  throttle_sum_.record(static_cast<double>(throttle_ms), now_ms);
+  throttle_count_.record(1, now_ms);
 }
 
 QuotaSensor::Metrics QuotaSensor::metrics(std::int64_t now_ms) {
-  Metrics metrics{bound_, rate_.measure(now_ms), 0, throttle_times_.measure(now_ms)};
+  // Both rates have the same windows, so their quotient is the quotient of the sums: Kafka's Avg.
+  const double count = throttle_count_.measure(now_ms);
+  Metrics metrics{bound_, rate_.measure(now_ms), 0, count > 0 ? throttle_sum_.measure(now_ms) / count : 0};
   if (is_of_mutations() && bound_ > 0) metrics.tokens = bucket_.tokens(bound_, now_ms);
   return metrics;
 }

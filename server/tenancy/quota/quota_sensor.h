@@ -51,25 +51,14 @@ class QuotaSensor {
   std::int64_t last_used_ms() const { return last_used_ms_; }
 
  private:
-  // The average of the recent values: Kafka's Avg, over time windows.
-  class Average {
-   public:
-    explicit Average(QuotaWindows windows) : sum_(windows), count_(windows) {}
-    void record(double value, std::int64_t now_ms);
-    double measure(std::int64_t now_ms);
-
-   private:
-    SampledRate sum_;
-    SampledRate count_;
-  };
-
   bool is_of_mutations() const { return entity_.type == QuotaType::controller_mutation; }
 
   const QuotaEntity entity_;
   const QuotaWindows windows_;
   SampledRate rate_;
   TokenBucket bucket_;  // For controller mutations.
-  Average throttle_times_;
+  SampledRate throttle_sum_;
+  SampledRate throttle_count_;
   double bound_ = 0;
   std::int64_t last_used_ms_ = 0;
 };

@@ -10,7 +10,16 @@ constexpr std::int64_t kLookIntervalMs = 60'000;
 std::shared_ptr<QuotaSensor> QuotaSensors::get(const QuotaEntity& entity, std::int64_t now_ms) {
   const auto found = sensors_.find(entity);
   if (found != sensors_.end()) return found->second;
-  make_room(now_ms);
+  // Removes unused sensors.  Visiting all sensors is expensive, so it happens at most once a minute, or once per window
+  // if there is no room.
+  const bool is_full = sensors_.size() >= entities_max_;
+  if (now_ms >= looked_ms_ + (is_full ? windows_.window_ms : kLookIntervalMs)) {
+    looked_ms_ = now_ms;
+    const std::int64_t age_ms = is_full ? windows_.whole_ms() : kExpiryMs;
+    std::erase_if(sensors_, [&](const auto& item) {
+      return item.second.use_count() == 1 && now_ms - item.second->last_used_ms() >= age_ms;
+    });
+  }
   const bool has_room = sensors_.size() < entities_max_;
   const QuotaEntity& key = has_room ? entity : overflow_of(entity.type);
   auto& sensor = sensors_[key];
@@ -23,21 +32,6 @@ std::vector<std::shared_ptr<QuotaSensor>> QuotaSensors::all() const {
   list.reserve(sensors_.size());
   for (const auto& [entity, sensor] : sensors_) list.push_back(sensor);
   return list;
-}
-
-// Removes unused sensors.  Visiting all sensors is expensive, so it happens at most once a minute, or once per window
-// if there is no room.
-void QuotaSensors::make_room(std::int64_t now_ms) {
-  const bool is_full = sensors_.size() >= entities_max_;
-  if (now_ms < looked_ms_ + (is_full ? windows_.window_ms : kLookIntervalMs)) return;
-  looked_ms_ = now_ms;
-  forget_unused(is_full ? windows_.whole_ms() : kExpiryMs, now_ms);
-}
-
-void QuotaSensors::forget_unused(std::int64_t age_ms, std::int64_t now_ms) {
-  std::erase_if(sensors_, [&](const auto& item) {
-    return item.second.use_count() == 1 && now_ms - item.second->last_used_ms() >= age_ms;
-  });
 }
 
 }  // namespace muir::server

@@ -36,9 +36,6 @@ class QuotaSensors {
   std::vector<std::shared_ptr<QuotaSensor>> all() const;
 
  private:
-  void make_room(std::int64_t now_ms);
-  void forget_unused(std::int64_t age_ms, std::int64_t now_ms);
-
   const QuotaWindows windows_;
   const std::size_t entities_max_;
   std::unordered_map<QuotaEntity, std::shared_ptr<QuotaSensor>> sensors_;

@@ -47,31 +47,18 @@ Task<std::int64_t> QuotaShare::record(double value, double bound) {
 }
 
 Task<void> QuotaShare::take_back(double value, double bound) {
-  if (is_at_home()) {
-    record_at_home({-value, bound, false});
-    co_return;
-  }
   static_cast<void>(co_await report_home({-value, bound, false}));
 }
 
-void QuotaShare::note_throttled(std::int64_t throttle_ms) {
-  const std::int64_t now = now_ms();
-  QuotaSensor& home_sensor = sensor(now);
-  home_sensor.throttled(throttle_ms, now);
-  const auto metrics = home_sensor.metrics(now);
-  log_debug("Throttled client", field("quota", name(entity_.type)), field("user", entity_.user),
-            field("client_id", entity_.client_id), field("bound", metrics.bound),
-            field(metric_name(entity_.type), metrics.rate), field("throttle-time", metrics.throttle_time),
-            field("throttle_time_ms", throttle_ms));
-}
-
 Task<void> QuotaShare::throttled(std::int64_t throttle_ms) {
-  if (is_at_home()) {
-    note_throttled(throttle_ms);
-    co_return;
-  }
   const auto note = [this, throttle_ms] {
-    note_throttled(throttle_ms);
+    const std::int64_t now = now_ms();
+    sensor(now).throttled(throttle_ms, now);
+    const auto metrics = sensor(now).metrics(now);
+    log_debug("Throttled client", field("quota", name(entity_.type)), field("user", entity_.user),
+              field("client_id", entity_.client_id), field("bound", metrics.bound),
+              field(metric_name(entity_.type), metrics.rate), field("throttle-time", metrics.throttle_time),
+              field("throttle_time_ms", throttle_ms));
     return of(0);
   };
   static_cast<void>(co_await call(home_, note));

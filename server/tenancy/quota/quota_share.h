@@ -46,7 +46,6 @@ class QuotaShare {
   QuotaSensor& sensor(std::int64_t now_ms);
   std::int64_t record_at_home(Report report);
   Task<std::int64_t> report_home(Report report);
-  void note_throttled(std::int64_t throttle_ms);
 
   const QuotaEntity entity_;
   Shard& home_;

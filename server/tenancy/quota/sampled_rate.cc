@@ -13,17 +13,14 @@ SampledRate::Sample& SampledRate::current(std::int64_t now_ms) {
   return samples_[current_];
 }
 
-SampledRate::Sample& SampledRate::advance(std::int64_t now_ms) {
-  current_ = (current_ + 1) % (static_cast<std::size_t>(windows_.samples) + 1);
-  if (current_ == samples_.size()) samples_.emplace_back();
-  return samples_[current_] = {now_ms, now_ms, 0};
-}
-
 void SampledRate::record(double value, std::int64_t now_ms) {
-  Sample* sample = &current(now_ms);
-  if (now_ms - sample->start_ms >= windows_.window_ms) sample = &advance(now_ms);
-  sample->value += value;
-  sample->last_event_ms = now_ms;
+  if (now_ms - current(now_ms).start_ms >= windows_.window_ms) {
+    current_ = (current_ + 1) % (static_cast<std::size_t>(windows_.samples) + 1);
+    if (current_ == samples_.size()) samples_.emplace_back();
+    samples_[current_] = {now_ms, now_ms, 0};
+  }
+  samples_[current_].value += value;
+  samples_[current_].last_event_ms = now_ms;
 }
 
 void SampledRate::forget_old(std::int64_t now_ms) {

@@ -33,7 +33,6 @@ class SampledRate {
   };
 
   Sample& current(std::int64_t now_ms);
-  Sample& advance(std::int64_t now_ms);
   void forget_old(std::int64_t now_ms);
 
   QuotaWindows windows_;

@@ -18,7 +18,6 @@ class TokenBucket {
 
  private:
   double capacity(double rate) const { return rate * static_cast<double>(windows_.whole_ms()) / 1000.0; }
-  void refill(double rate, std::int64_t now_ms);
 
   QuotaWindows windows_;
   double tokens_ = 0;

@@ -42,8 +42,4 @@ std::vector<std::string_view> names_with_configs(const MetadataImage& cluster, C
   return names;
 }
 
-std::vector<std::string_view> groups_with_configs(const MetadataImage& cluster, const std::string& prefix) {
-  return names_with_configs(cluster, ConfigResourceType::GROUP, prefix);
-}
-
 }  // namespace muir::server

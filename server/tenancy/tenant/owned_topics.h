@@ -24,7 +24,4 @@ std::int64_t count_metadata_bytes(const MetadataImage& cluster, const std::strin
 std::vector<std::string_view> names_with_configs(const MetadataImage& cluster, ConfigResourceType type,
                                                  const std::string& prefix);
 
-// Returns the groups with this prefix that have dynamic settings.
-std::vector<std::string_view> groups_with_configs(const MetadataImage& cluster, const std::string& prefix);
-
 }  // namespace muir::server

@@ -102,8 +102,19 @@ ConfigResult<TenantSecurity> TenantSecurity::parse(const ConfigMap& keys) {
       return invalid_config(fmt::format("The setting {} of a tenant needs {}", key, needed));
   TenantSecurity security;
   security.keys_ = keys;
-  if (auto read = security.read_networks(); !read) return read.error();
-  if (auto read = security.read_tls(); !read) return read.error();
+  for (const std::string& text : split_list(security.value(kNetworksKey))) {
+    const auto network = IpNetwork::parse(text);
+    if (!network) return invalid_value(kNetworksKey, text, "Expected an IP address, or a network such as 192.0.2.0/24");
+    security.networks_.push_back(*network);
+  }
+  const std::string_view client_auth = security.value(kClientAuthKey);
+  if (keys.contains(kClientAuthKey) && !parse_client_auth(client_auth))
+    return invalid_security(kClientAuthKey, "it must be required or requested");
+  const bool has_authorities = keys.contains(kAuthoritiesKey);
+  if (has_authorities)
+    security.authorities_digest_ =
+        digest_of_values({security.value(kAuthoritiesKey), client_auth, security.value(kMappingRulesKey)});
+  if (has_authorities || keys.contains(kPrivateKeyKey)) security.credentials_ = std::make_shared<LazyCredentials>();
   if (auto read = security.read_issuer(); !read) return read.error();
   return security;
 }
@@ -111,25 +122,6 @@ ConfigResult<TenantSecurity> TenantSecurity::parse(const ConfigMap& keys) {
 std::string_view TenantSecurity::value(std::string_view key) const {
   const auto found = keys_.find(key);
   return found == keys_.end() ? std::string_view() : std::string_view(found->second);
-}
-
-ConfigResult<> TenantSecurity::read_networks() {
-  for (const std::string& text : split_list(value(kNetworksKey))) {
-    const auto network = IpNetwork::parse(text);
-    if (!network) return invalid_value(kNetworksKey, text, "Expected an IP address, or a network such as 192.0.2.0/24");
-    networks_.push_back(*network);
-  }
-  return {};
-}
-
-ConfigResult<> TenantSecurity::read_tls() {
-  if (keys_.contains(kClientAuthKey) && !parse_client_auth(value(kClientAuthKey)))
-    return invalid_security(kClientAuthKey, "it must be required or requested");
-  const bool has_authorities = keys_.contains(kAuthoritiesKey);
-  if (has_authorities)
-    authorities_digest_ = digest_of_values({value(kAuthoritiesKey), value(kClientAuthKey), value(kMappingRulesKey)});
-  if (has_authorities || keys_.contains(kPrivateKeyKey)) credentials_ = std::make_shared<LazyCredentials>();
-  return {};
 }
 
 ConfigResult<> TenantSecurity::read_issuer() {

@@ -65,8 +65,6 @@ struct TenantSecurity {
   struct LazyCredentials;
 
   std::string_view value(std::string_view key) const;
-  ConfigResult<> read_networks();
-  ConfigResult<> read_tls();
   ConfigResult<> read_issuer();
   Credentials load_credentials() const;
 

@@ -61,7 +61,7 @@ bool want_group_settings(MirrorPass& pass, const DescribedSettings& described, I
 
 void add_existing_group_settings(const MirrorPass& pass, ItemMirror& items) {
   const MetadataImagePtr image = pass.context.image();
-  for (const std::string_view group : groups_with_configs(*image, pass.link.prefix)) {
+  for (const std::string_view group : names_with_configs(*image, ConfigResourceType::GROUP, pass.link.prefix)) {
     if (!pass.names.has_group(group)) continue;
     const ConfigResource resource{ConfigResourceType::GROUP, std::string(group)};
     for (const auto& [name, value] : image->configs.of(resource)) items.add_existing({resource.name, name}, value);
