@@ -43,11 +43,6 @@ void warn_of_missing_keys(const BrokerConfig& config, std::vector<std::string>& 
   }
 }
 
-// Returns the name of the source, for the error about a missing process.roles.
-std::string name_of(const ConfigurationSource& source) {
-  return source.file.value_or("The environment (KAFKA_PROCESS_ROLES)");
-}
-
 LoadedConfiguration loaded_from(BrokerConfig config, ContainerSettings read) {
   return {std::move(config),
           std::move(read.given.warnings),
@@ -84,7 +79,8 @@ ConfigResult<LoadedConfiguration> load_configuration(const ConfigurationSource& 
   auto read = read_settings(source);
   if (!read) return read.error();
   GivenSettings& given = read->given;
-  if (!given.keys.contains("process.roles")) return missing_roles(name_of(source), given.keys);
+  if (!given.keys.contains("process.roles"))
+    return missing_roles(source.file.value_or("The environment (KAFKA_PROCESS_ROLES)"), given.keys);
   auto config = BrokerConfig::load(std::move(given.keys));
   if (!config) {
     return ConfigError{config.error().kind, read->variables.name_variables(config.error().message)};

@@ -16,11 +16,6 @@ constexpr std::size_t kLoginThreadsMin = 2;
 constexpr std::size_t kLoginThreadsMax = 8;
 constexpr std::size_t kProcessorsPerLoginThread = 8;
 
-std::size_t shard_count(const BrokerConfig& config) {
-  if (config.muir_shards) return static_cast<std::size_t>(*config.muir_shards);
-  return std::max(1U, usable_processors() - 1);
-}
-
 }  // namespace
 
 std::size_t blocking_pool_threads(const BrokerConfig& config) {
@@ -34,7 +29,8 @@ std::size_t login_pool_threads() {
 
 std::vector<std::unique_ptr<Shard>> make_shards(const BrokerConfig& config) {
   std::vector<std::unique_ptr<Shard>> shards;
-  const std::size_t count = shard_count(config);
+  const std::size_t count =
+      config.muir_shards ? static_cast<std::size_t>(*config.muir_shards) : std::max(1U, usable_processors() - 1);
   shards.reserve(count);
   for (std::size_t i = 0; i < count; ++i) {
     shards.push_back(

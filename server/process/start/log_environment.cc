@@ -1,7 +1,6 @@
 #include "server/process/start/log_environment.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -11,6 +10,7 @@
 #include "server/config/files/config_text.h"
 #include "server/runtime/log.h"
 #include "server/runtime/logger_tree.h"
+#include "wire/base/text.h"
 
 namespace muir::server {
 namespace {
@@ -33,10 +33,7 @@ constexpr std::pair<std::string_view, std::string_view> kLoggersOfKafka[] = {
     {"org.apache.kafka.storage", "server.replica"},
 };
 
-std::string_view log_variable(const char* name) {
-  const char* const value = std::getenv(name);
-  return value == nullptr ? "" : trim(value);
-}
+std::string log_variable(const char* name) { return std::string(trim(environment_variable(name))); }
 
 std::optional<LogLevel> level_of_log4j(std::string_view variable, std::string_view text) {
   const std::string word = to_upper(trim(text));
@@ -62,7 +59,7 @@ void apply_log_environment() {
   }
   constexpr const char *kRoot = "KAFKA_LOG4J_ROOT_LOGLEVEL", *kLoggers = "KAFKA_LOG4J_LOGGERS";
   std::vector<std::pair<std::string, LogLevel>> levels;
-  if (const std::string_view text = log_variable(kRoot); !text.empty())
+  if (const std::string text = log_variable(kRoot); !text.empty())
     if (const auto level = level_of_log4j(kRoot, text)) levels.emplace_back(kRootLogger, *level);
   for (const std::string& item : split_list(log_variable(kLoggers))) {
     const std::size_t equals = item.find('=');

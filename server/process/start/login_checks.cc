@@ -29,10 +29,6 @@ std::optional<FeatureLevel> metadata_version_in(const std::vector<OwnedBytes>& r
   return std::nullopt;
 }
 
-bool has_other_brokers(const MetadataImage& image, NodeId self) {
-  return image.cluster.brokers().size() > (image.cluster.broker(self) == nullptr ? 0U : 1U);
-}
-
 }  // namespace
 
 ConfigResult<> check_token_rules(const BrokerConfig& config, const MetadataImage& image) {
@@ -44,7 +40,9 @@ ConfigResult<> check_logins(const BrokerConfig& config, const MetadataImage& sto
   std::optional<FeatureLevel> level = stored.features.metadata_version();
   if (!level && bootstrap && config.is_controller) level = metadata_version_in(*bootstrap);
   if (auto rules = check_token_rules_at(config, level); !rules) return rules;
-  const NodeRoute to_brokers = route_to_brokers(config, has_other_brokers(stored, config.node_id));
+  const bool has_other_brokers =
+      stored.cluster.brokers().size() > (stored.cluster.broker(config.node_id) == nullptr ? 0U : 1U);
+  const NodeRoute to_brokers = route_to_brokers(config, has_other_brokers);
   return to_brokers.is_needed ? check_sasl_plugin(config, to_brokers) : ConfigResult<>();
 }
 

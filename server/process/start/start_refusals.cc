@@ -25,15 +25,6 @@ bool has_segments(storage::Disk& disk, const std::string& directory) {
   return names && std::ranges::any_of(*names, [](const std::string& name) { return name.ends_with(".log"); });
 }
 
-std::vector<std::string> tiered_topics(const MetadataImage& image) {
-  std::vector<std::string> topics;
-  for (const auto& [resource, configs] : image.configs.all()) {
-    if (resource.type != ConfigResourceType::TOPIC) continue;
-    if (has_topic_setting(image, resource.name, "remote.storage.enable")) topics.push_back(resource.name);
-  }
-  return topics;
-}
-
 }  // namespace
 
 ConfigResult<MetadataImagePtr> check_cluster(MetadataLog& log, const BrokerConfig& config) {
@@ -53,7 +44,11 @@ ConfigResult<MetadataImagePtr> check_cluster(MetadataLog& log, const BrokerConfi
 
 ConfigResult<> check_tiered_topics(const MetadataImage& image, const BrokerConfig& config) {
   if (!config.is_broker || is_tiering_enabled(config)) return {};
-  std::vector<std::string> tiered = tiered_topics(image);
+  std::vector<std::string> tiered;
+  for (const auto& [resource, configs] : image.configs.all()) {
+    if (resource.type != ConfigResourceType::TOPIC) continue;
+    if (has_topic_setting(image, resource.name, "remote.storage.enable")) tiered.push_back(resource.name);
+  }
   if (tiered.empty()) return {};
   const std::size_t count = tiered.size();
   if (count > kNamesMax) tiered.resize(kNamesMax);

@@ -54,20 +54,6 @@ ConfigResult<> check_metadata_log(storage::Disk& disk, const BrokerConfig& confi
                   path, kMetadataLog, config.metadata_log_dir));
 }
 
-ConfigResult<> write_directory_id(storage::Disk& disk, const std::string& path,
-                                  const storage::MetaProperties& properties) {
-  const auto written = storage::write_meta_properties(disk, path, properties).run_inline();
-  if (written) return {};
-  return invalid_config(fmt::format("Cannot write meta.properties in {}: {}", path, written.error().message()));
-}
-
-// Opens these files so that the disk restricts their permissions, because they contain credentials.  Apache Kafka and
-// earlier versions create them readable for all users, and only the one in the metadata directory is opened otherwise.
-void restrict_bootstrap_files(storage::Disk& disk, const BrokerConfig& config) {
-  for (const std::string& path : all_directories(config))
-    static_cast<void>(disk.open(path + "/bootstrap.checkpoint", storage::OpenMode::read).get());
-}
-
 }  // namespace
 
 ConfigResult<StorageDirectories> open_storage_directories(storage::Disk& disk, const BrokerConfig& config) {
@@ -106,10 +92,15 @@ ConfigResult<StorageDirectories> open_storage_directories(storage::Disk& disk, c
   }
   // Written last, so that a rejected start leaves every file unchanged.
   for (const auto& [path, properties] : without_id) {
-    const auto written = write_directory_id(disk, path, properties);
-    if (!written) return written.error();
+    const auto written = storage::write_meta_properties(disk, path, properties).run_inline();
+    if (!written)
+      return invalid_config(fmt::format("Cannot write meta.properties in {}: {}", path, written.error().message()));
   }
-  restrict_bootstrap_files(disk, config);
+  // Opens these files so that the disk restricts their permissions, because they contain credentials.  Apache Kafka and
+  // earlier versions create them readable for all users, and only the one in the metadata directory is opened
+  // otherwise.
+  for (const std::string& path : all_directories(config))
+    static_cast<void>(disk.open(path + "/bootstrap.checkpoint", storage::OpenMode::read).get());
   return found;
 }
 

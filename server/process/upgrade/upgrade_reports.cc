@@ -45,35 +45,6 @@ ConfigResult<OwnedFd> open_reports_of(std::int32_t pid) {
   return invalid_config(fmt::format("Process {} is not a Muir broker that can be upgraded in place", pid));
 }
 
-// Follows the reports, and finds the outcome of the first upgrade that begins.
-class Outcome {
- public:
-  explicit Outcome(OwnedFd reports) : reports_(std::move(reports)) {}
-
-  std::optional<ConfigResult<std::string>> poll() {
-    std::array<char, 4096> bytes{};
-    for (ssize_t count = 0; (count = ::read(reports_.get(), bytes.data(), bytes.size())) > 0;)
-      text_.append(bytes.data(), static_cast<std::size_t>(count));
-    for (auto end = text_.find('\n'); end != std::string::npos; end = text_.find('\n')) {
-      const std::string line = text_.substr(0, end);
-      text_.erase(0, end + 1);
-      if (line.starts_with(prefix_of(UpgradeEvent::began))) {
-        has_begun_ = true;
-      } else if (has_begun_) {
-        std::string report = line.substr(line.find(' ') + 1);
-        if (line.starts_with(prefix_of(UpgradeEvent::succeeded))) return ConfigResult<std::string>(std::move(report));
-        return ConfigResult<std::string>(invalid_config(std::move(report)));
-      }
-    }
-    return std::nullopt;
-  }
-
- private:
-  OwnedFd reports_;
-  std::string text_;  // An incomplete line.
-  bool has_begun_ = false;
-};
-
 }  // namespace
 
 OwnedFd create_upgrade_reports() { return OwnedFd(::memfd_create(kFileName, MFD_CLOEXEC)); }
@@ -93,12 +64,27 @@ ConfigResult<std::string> request_upgrade(std::int32_t pid, std::chrono::seconds
   if (!reports) return reports.error();
   if (::syscall(SYS_pidfd_send_signal, process.get(), SIGUSR2, nullptr, 0) != 0)
     return invalid_config(fmt::format("Cannot send SIGUSR2 to process {}: {}", pid, last_system_error().message()));
-  Outcome outcome(std::move(*reports));
+  // The outcome is that of the first upgrade that begins.
+  bool has_begun = false;
+  std::string text;  // An incomplete line.
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   while (std::chrono::steady_clock::now() < deadline) {
     pollfd end{process.get(), POLLIN, 0};
     const bool has_ended = ::poll(&end, 1, kReportPollMs) > 0;
-    if (auto found = outcome.poll()) return std::move(*found);
+    std::array<char, 4096> bytes{};
+    for (ssize_t count = 0; (count = ::read(reports->get(), bytes.data(), bytes.size())) > 0;)
+      text.append(bytes.data(), static_cast<std::size_t>(count));
+    for (auto size = text.find('\n'); size != std::string::npos; size = text.find('\n')) {
+      const std::string line = text.substr(0, size);
+      text.erase(0, size + 1);
+      if (line.starts_with(prefix_of(UpgradeEvent::began))) {
+        has_begun = true;
+      } else if (has_begun) {
+        std::string report = line.substr(line.find(' ') + 1);
+        if (line.starts_with(prefix_of(UpgradeEvent::succeeded))) return report;
+        return invalid_config(std::move(report));
+      }
+    }
     if (has_ended) return invalid_config(fmt::format("Process {} has ended during the upgrade: see its log", pid));
   }
   return invalid_config(fmt::format("Process {} has not finished the upgrade within {} s. It continues: see its log",
