@@ -8,10 +8,14 @@ import pathlib
 import cluster_topics
 from harness.cluster.cluster import Cluster
 from harness.free_ports import free_ports
+from harness.meter import Usage, metered, pids_of
 from harness.schema_client import Client
 from harness.security.certificates import Authority
+from stock_clients import StockClient
 
 TOPIC = ("real", 96)
+RATE = 1000
+KAFKA_HEAP = "2g"
 LOGIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required username="{0}" password="{0}-secret"'
 SECURITY = {
     "listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SECURE:SASL_SSL", "inter.broker.listener.name": "SECURE",
@@ -51,3 +55,9 @@ class SecureCluster(Cluster):
             for kind, operation in ((TOPIC_TYPE, READ), (TOPIC_TYPE, WRITE), (GROUP_TYPE, READ), (TRANSACTION_TYPE, WRITE))])
         client.close()
         cluster_topics.add_topics(self.nodes, [TOPIC])
+
+    def run_load(self, client: StockClient, records: int, rate: int) -> tuple[Usage, dict[str, list[int]]]:
+        """Returns what all nodes have used, and the client's latencies."""
+        with metered(pids_of(self)) as usage:
+            latencies = client.call("real", self.client_file, *self.topic, records, rate, load_seconds=records / rate)
+        return usage, latencies

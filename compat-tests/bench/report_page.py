@@ -1,156 +1,98 @@
-"""Makes the table and the charts of the manual from the raw data of `./dev bench report`.  A point that failed is left out."""
+"""Makes the blocks of the README and of the manual from the raw data of `./dev bench report`."""
 
-import dataclasses
 import pathlib
-import statistics
-from collections.abc import Iterator
+import textwrap
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
-import charts
-import ratios
-from findings import Figure, Slices, column, hardware, kernel_share, number, ratio_of, replace_block
-from harness.kafka_version import KAFKA_RELEASE
+import report_rules as rules
+from findings import Figure, hardware, number, replace_block
+from report_rules import KAFKA_DEFAULT, KAFKAS, MUIR, RELEASE
 
-MUIR, KAFKA = "Muir", "Apache Kafka"
-JAVA, LIBRDKAFKA = "Java", "librdkafka"
-PARTITIONS = 48
-MAIN_RATE, IDLE_RATE, REAL_RATE = 5000, 1000, 1000
-P99_MS_MAX = 100
-HIGHEST_POINT = "real load"
-REAL_POINT = f"real load at {REAL_RATE:,} records a second"
-CPU_RATIO_MAX, P99_RATIO_MAX, READ_RATIO_MAX = 0.2, 0.2, 0.6
 PAGE, README = "docs/reference/performance.md", "README.md"
-CHARTS = "performance"  # A folder beside the page.
-COLOURS = {MUIR: "#2f86e0", KAFKA: "#d9730d"}
-
-Stored = dict[str, Any]
-Point = dict[str, Slices]  # By broker.
-
-
-def rate_point(client: str, rate: int) -> str:
-    return f"{rate:,} records a second, {client}"
+CPU_RATIO_MAX = 0.2
+LINE_CHARACTERS_MAX = 125
+ROWS = (("CPU time of a record", "cpu_us", "µs"), ("p50 end to end", "p50_ms", "ms"), ("p99 end to end", "p99_ms", "ms"),
+        ("p99.9 end to end", "p999_ms", "ms"))  # The title, the field of a Result, and its unit.
 
 
-def idle_point(partitions: int) -> str:
-    return f"{IDLE_RATE:,} records a second beside {partitions:,} idle partitions, {JAVA}"
+def table(titles: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
+    first, *others = ("| " + " | ".join(row) + " |" for row in (titles, *rows))
+    return "\n".join((first, "|---|" + "--:|" * (len(titles) - 1), *others))
 
 
-def read_point(client: str) -> str:
-    return f"reads from the page cache, {client}"
+def paragraph(*sentences: str) -> str:
+    return textwrap.fill(" ".join(filter(None, sentences)), LINE_CHARACTERS_MAX, break_on_hyphens=False)
 
 
-@dataclasses.dataclass(frozen=True)
-class Row:
-    point: str
-    what: str
-    key: str  # In a slice.
-    unit: str
-    limit: float | None = None
-    is_headline: bool = False
-    is_fair: bool = True  # Otherwise it measures a cold or overloaded Kafka, and the manual leaves it out.
+def summary(steps: Sequence[rules.Step]) -> str:
+    result = rules.result_of(steps)
+    return f"{number(result.cpu_us)} µs, p99 {number(result.p99_ms)} ms, {int(result.idle_percent)} % idle"
 
 
-def rows(stored: Stored) -> Iterator[Row]:
-    yield Row(REAL_POINT, "CPU time of a record", "unit_cpu", "µs", CPU_RATIO_MAX, is_headline=True)
-    yield Row(REAL_POINT, "p99 end to end", "received_p99", "ms", is_fair=False)
-    yield Row(HIGHEST_POINT, f"highest rate with a p99 below {P99_MS_MAX} ms", "rate", "records/s", is_fair=False)
-    for client in JAVA, LIBRDKAFKA:
-        point = rate_point(client, MAIN_RATE)
-        yield Row(point, "CPU time of a record", "unit_cpu", "µs", CPU_RATIO_MAX, client == JAVA)
-        yield Row(point, "instructions of a record", "unit_instructions", "million")
-        yield Row(point, "p99 until acknowledged", "acknowledged_p99", "ms", P99_RATIO_MAX)
-        yield Row(point, "p50 end to end", "received_p50", "ms")
-        yield Row(point, "p99 end to end", "received_p99", "ms", P99_RATIO_MAX, client == JAVA)
-    measured = [size for size in stored["options"]["partitions"] if idle_point(size) in stored["raw"]["points"]]
-    for point in map(idle_point, sorted(measured)[-1:]):
-        yield Row(point, "CPU time of a record", "unit_cpu", "µs", is_fair=False)
-        yield Row(point, "p50 end to end", "received_p50", "ms", is_fair=False)
-        yield Row(point, "p99 end to end", "received_p99", "ms", is_fair=False)
-    for client in JAVA, LIBRDKAFKA:
-        yield Row(read_point(client), "CPU time of a GB", "unit_cpu", "s", READ_RATIO_MAX)
-        yield Row(read_point(client), "instructions of a GB", "unit_instructions", "million")
+class Report:
+    """The results of a complete run.  `subjects` are the columns, and Apache Kafka is the last."""
 
+    def __init__(self, stored: dict[str, Any]) -> None:
+        self.machine, self.conditions = stored["machine"], stored["raw"]["conditions"]
+        self.starts: list[rules.Start] = stored["raw"]["starts"]
+        self.rates: list[int] = self.conditions["rates"]
+        self.kafka = rules.better_kafka(self.starts)
+        self.subjects = [*self.conditions["builds"], self.kafka]
+        self.titles = [*self.subjects[:-1], f"Apache Kafka {self.conditions['kafka']}"]
+        self.busy_rates = rules.busy_rates(self.starts, self.subjects)
+        self.results = {rate: [rules.result_of(rules.steps_of(self.starts, subject, rate)) for subject in self.subjects]
+                        for rate in self.rates}
 
-def measured_rows(stored: Stored) -> Iterator[tuple[Row, list[float], list[float]]]:
-    """Yields each row with the values of Muir and of Kafka.  Without hardware counters the instructions are zero."""
-    for row in rows(stored):
-        point = stored["raw"]["points"].get(row.point)
-        if point and all(column([*point[MUIR], *point[KAFKA]], row.key)):
-            yield row, column(point[MUIR], row.key), column(point[KAFKA], row.key)
+    def values(self, rate: int, field: str) -> list[float]:
+        return [getattr(result, field) for result in self.results[rate]]
 
+    def figures(self) -> Iterator[Figure]:
+        for rate in self.rates:
+            for title, field, unit in ROWS:
+                *builds, theirs = self.values(rate, field)
+                for build, ours in zip(self.subjects, builds, strict=False):
+                    yield Figure(f"{build} at {rate:,} records a second: {title}, against Kafka", ours / theirs,
+                                 limit=CPU_RATIO_MAX if field == "cpu_us" else None,
+                                 detail=f"{number(ours)} against {number(theirs)} {unit}")
 
-def figures(stored: Stored) -> list[Figure]:
-    return [ratio_of(f"{row.point}: {row.what}, against Kafka", ours, theirs, row.unit, row.limit,
-                     kernel_share(stored["raw"]["points"][row.point][MUIR]) if row.key == "unit_cpu" else "")
-            for row, ours, theirs in measured_rows(stored)]
+    def table_of(self, rate: int) -> str:
+        def row(title: str, field: str, unit: str) -> list[str]:
+            values = self.values(rate, field)
+            return [title, *(f"{number(value)} {unit}" for value in values), number(values[0] / values[-1])]
 
+        return table([f"real load, {rate:,} records a second", *self.titles, f"{MUIR} ÷ Kafka"], (row(*one) for one in ROWS))
 
-def summary(point: Point) -> str:
-    """Returns a line of progress."""
-    labels = {"unit_cpu": "CPU", "received_p50": "p50", "received_p99": "p99"}
-    return "; ".join(f"{broker}: " + ", ".join(f"{label} {number(statistics.median(column(slices, key)))}"
-                                               for key, label in labels.items() if key in slices[0])
-                     for broker, slices in point.items())
+    def table_of_starts(self) -> str:
+        def row(start: rules.Start) -> list[str]:
+            minutes = f"{sum(step['elapsed'] for step in start['warm_up']) / 60:.0f} min"
+            is_kafka = start["subject"] in KAFKAS
+            verdict = "" if not is_kafka else ", test met" if rules.is_warm(start["warm_up"]) else ", test not met"
+            return [start["subject"] + ("" if start["subject"] in self.subjects else " (not counted)"), minutes + verdict,
+                    f"{rules.compiler_share(start['measured']) * 100:.1f} % of a CPU" if is_kafka else "",
+                    *(summary(rules.steps_of([start], start["subject"], rate)) for rate in self.rates)]
 
+        return table(["start", "warm-up", "JIT afterwards", *(f"{rate:,} records a second" for rate in self.rates)], map(row, self.starts))
 
-def medians(row: Row, *values: list[float]) -> str:
-    return " | ".join(f"{number(statistics.median(each))} {row.unit}" for each in values)
+    def notes(self, rates: Sequence[int]) -> list[str]:
+        """Returns the sentences that a reader of the tables for these rates needs."""
+        warm = [rules.is_warm(start["warm_up"]) for start in self.starts if start["subject"] == self.kafka]
+        return [f"Three nodes share {self.machine['processors']} CPUs with the clients. {MUIR} is the build of `./dev run`.",
+                "Its release is trained on this load." if RELEASE in self.subjects else "",
+                f"Kafka runs on Java {self.conditions['java']} with {'its default' if self.kafka == KAFKA_DEFAULT else 'fewer'} threads.",
+                "It met the test for a warm JVM in every start." if all(warm) else
+                f"It did not meet the test for a warm JVM in {warm.count(False)} of {len(warm)} starts, which can favour Muir.",
+                *(f"At {rate:,} records a second less than half of the machine was idle, so the latencies include waiting for a CPU."
+                  for rate in rates if rate in self.busy_rates)]
 
+    def headline_rate(self) -> int:
+        return max(set(self.rates) - self.busy_rates, default=min(self.rates))
 
-def table(stored: Stored) -> str:
-    lines, previous = [f"| load | figure | {MUIR} | {KAFKA} {KAFKA_RELEASE} | ratio |", "|---|---|--:|--:|---|"], ""
-    for row, ours, theirs in measured_rows(stored):
-        if not row.is_fair:
-            continue
-        ratio = ratio_of("", ours, theirs, row.unit).measured
-        lines.append(f"| {row.point if row.point != previous else ''} | {row.what} | {medians(row, ours, theirs)} | {ratio} |")
-        previous = row.point
-    return "\n".join(lines)
-
-
-def headlines(stored: Stored) -> str:
-    title = f"three nodes that share {stored['machine']['processors']} CPUs with the load"
-    return "\n".join((f"| {title} | {MUIR} | {KAFKA} |", "|---|--:|--:|",
-                      *(f"| {row.point.removesuffix(f', {JAVA}')}: {row.what} | {medians(row, ours, theirs)} |"
-                        for row, ours, theirs in measured_rows(stored) if row.is_headline)))
-
-
-def conditions(stored: Stored) -> str:
-    options = stored["options"]
-    slices = [one for name, point in stored["raw"]["points"].items() if name != HIGHEST_POINT for one in point[KAFKA]]
-    compiler = sum(column(slices, "compiler")) / sum(column(slices, "elapsed"))
-    counters = "" if slices[0]["instructions"] else " The machine has no counters for instructions."
-    return (f"Measured on {hardware(stored['machine'])}.{counters}\n"
-            f"Each point has {options['pairs']} pairs of slices of {options['seconds']:g} s. Apache Kafka had {options['warm_up']:g} s "
-            f"of load before the first.\nDuring its slices its JIT compilers still took {compiler * 100:.0f} % of a CPU, "
-            "which is not counted.")
-
-
-def latency_lines(stored: Stored, places: dict[int, str]) -> list[charts.Line]:
-    """`places` has the name of the point for each value on the x axis."""
-    points = {x: stored["raw"]["points"][name] for x, name in sorted(places.items()) if name in stored["raw"]["points"]}
-    return [charts.Line(f"{broker}, {percentile}", colour, percentile == "p99",
-                        [(x, *ratios.median_interval(column(point[broker], f"received_{percentile}"))) for x, point in points.items()])
-            for broker, colour in COLOURS.items() for percentile in ("p50", "p99") if points]
-
-
-def draw_charts(stored: Stored, folder: pathlib.Path) -> Iterator[tuple[str, pathlib.Path]]:
-    """Yields the title and the file of each chart that has points."""
-    rates = {rate: rate_point(JAVA, rate) for rate in (*stored["options"]["rates"], MAIN_RATE)}
-    if lines := latency_lines(stored, rates):
-        title, file = "Latency by rate", folder / "latency-by-rate.svg"
-        folder.mkdir(exist_ok=True)
-        charts.draw(file, title, f"records a second into {PARTITIONS} partitions", "end to end, ms", lines)
-        yield title, file
-
-
-def write(stored: Stored, tree: pathlib.Path) -> list[pathlib.Path]:
-    """Rewrites the pages below `tree`, and returns the files.  Without any point they stay as they are."""
-    if not stored["raw"]["points"]:
-        return []
-    page, readme = tree / PAGE, tree / README
-    drawn = dict(draw_charts(stored, page.parent / CHARTS))
-    images = (f"![{title}]({CHARTS}/{file.name})" for title, file in drawn.items())
-    replace_block(page, "report", "\n\n".join((table(stored), *images, conditions(stored))))
-    replace_block(readme, "report", headlines(stored))
-    return [page, readme, *drawn.values()]
+    def write(self, tree: pathlib.Path) -> None:
+        """Rewrites the two pages below `tree`."""
+        rate, seconds = self.headline_rate(), self.conditions["seconds"] / len(self.rates)
+        replace_block(tree / README, "report", "\n\n".join((self.table_of(rate), paragraph(*self.notes([rate])))))
+        starts = paragraph(f"Each start measured {seconds:g} s at each rate. A cell has the CPU time of a record, the p99 end to end, and "
+                           f"the idle share of the machine. Measured on {hardware(self.machine)}.")
+        replace_block(tree / PAGE, "report",
+                      "\n\n".join((*map(self.table_of, self.rates), paragraph(*self.notes(self.rates)), self.table_of_starts(), starts)))

@@ -1,24 +1,22 @@
 #!/usr/bin/env python3
-# test compat/bench-short-forms tier=rare seconds=600 cpus=1: {} {build}/librdkafka_load {build}/slow_syncs
-"""short_forms_test.py LIBRDKAFKA_LOAD SLOW_SYNCS: the commands of `./dev bench` in SHORT_FORMS report every figure at tiny sizes."""
+# test compat/bench-short-forms tier=rare seconds=600 cpus=1: {} {build}/slow_syncs
+"""short_forms_test.py SLOW_SYNCS: the commands of `./dev bench` in SHORT_FORMS report every figure at tiny sizes."""
 
 import json
 import os
 import pathlib
-import re
 import shutil
 import subprocess
 import sys
 import tempfile
 import unittest
-import xml.etree.ElementTree
 
 from findings import METHODS_PAGE
 from harness.paths import ROOT
-from report_page import CHARTS, PAGE, README
+from report_page import PAGE, README
 
-LIBRDKAFKA_LOAD, SLOW_SYNCS = sys.argv.pop(1), sys.argv.pop(1)
-BUILT_FILES = {"report": ["--librdkafka", LIBRDKAFKA_LOAD], "replicated_syncs": ["--library", SLOW_SYNCS]}
+SLOW_SYNCS = sys.argv.pop(1)
+BUILT_FILES = {"replicated_syncs": ["--library", SLOW_SYNCS]}
 MEMORY = pathlib.Path("/dev/shm")
 SHORT_FORMS = {
     "scale": "--partitions 100 200 300 --pairs 1 --seconds 0.05 --idle-seconds 0.15 --publish scale.md",
@@ -26,8 +24,7 @@ SHORT_FORMS = {
     "replicated_syncs": "--partitions 3 --rounds 3 --delay-ms 5 --publish replicated_syncs.md",
     "tiered": "delay replica --pairs 1 --mib 4 --segment-mib 2 --replica-mib 4 --seconds 0.3 --publish tiered.md",
     "link": "--without-kafka --mib 8 --pairs 1 --publish link.md",
-    "report": "--without-kafka --tree . --pairs 1 --seconds 0.1 --warm-up 0 --rates 1000 --partitions 100 --hot-records 1000 "
-              "--rate-max 500",
+    "report": "--without-kafka --tree . --starts 1 --seconds 0.2 --warm-up-step 0.1 --warm-up-steps-max 2",
 }
 
 
@@ -76,16 +73,12 @@ class ShortForms(unittest.TestCase):
     def test_link_judges_the_delay(self) -> None:
         self.expect_published("link", 1)
 
-    def test_the_report_writes_a_table_and_a_chart(self) -> None:
-        self.assertEqual(len(self.figures_with_targets("report")), 9)
+    def test_the_report_judges_two_rates_and_rewrites_both_pages(self) -> None:
+        self.assertEqual(len(self.figures_with_targets("report")), 2)
         for page in PAGE, README:
-            text = (self.folder / page).read_text(encoding="utf-8")
-            self.assertIn("CPU time of a record", text)
-            self.assertNotIn("beside 100 idle partitions", text)
-        charts = re.findall(rf"\(({CHARTS}/.*\.svg)\)", (self.folder / PAGE).read_text(encoding="utf-8"))
-        self.assertEqual(len(charts), 1)
-        for chart in charts:
-            self.assertIn("Apache Kafka, p99", xml.etree.ElementTree.parse((self.folder / PAGE).parent / chart).getroot().itertext())
+            text = " ".join((self.folder / page).read_text(encoding="utf-8").split())
+            self.assertIn("| p99 end to end |", text)
+            self.assertIn("did not meet the test for a warm JVM in 1 of 1 starts", text)
 
 
 if __name__ == "__main__":

@@ -1,14 +1,14 @@
-"""Drives the Java client (muir.compat.StockLoad) and librdkafka (librdkafka_load.cc).
+"""Drives the Java client (muir.compat.StockLoad).
 
-Both programs read one command a line, and respond with a line of JSON.  They keep their clients for each cluster from one
-command to the next, so a slice opens no connections.  Records have 1 KiB.
+The program reads one command a line, and responds with a line of JSON.  It keeps its clients for each cluster from one
+command to the next, so only the first command opens connections.  Records have 1 KiB.
 
   write BOOTSTRAP TOPIC PARTITIONS RECORDS RATE
       Sends the records by a timetable, while a consumer reads them.  `acknowledged` and `received` have the microseconds
       of each record since it was due.  A record that is lost or arrives twice ends the program.
   real SETTINGS_FILE TOPIC PARTITIONS RECORDS RATE
       The same with three producers, keys, values that are half zeros, and two consumer groups.  `received` is the time
-      of the later group.  Only the Java program has this command.  The keys `load.*` of the file change the load: see sweep.py.
+      of the later group.  The keys `load.*` of the file change the load: see sweep.py.
   read BOOTSTRAP TOPIC PARTITIONS RECORDS
       Reads the topic from its beginning.  `bytes` is the size of all values.
   close
@@ -18,34 +18,31 @@ command to the next, so a slice opens no connections.  Records have 1 KiB.
 import contextlib
 import json
 import os
-import pathlib
 import select
 import subprocess
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from typing import Any
 
 from harness.broker_process import die_with_parent
 from harness.paths import HARNESS
 from subjects import BenchFailed
 
-RECORD_BYTES = 1024
-RESPONSE_SECONDS_MAX = 150
-# A large young generation, so that few slices have a collection of the client.
-JAVA_SIZING = "-Xms640m -Xmx640m -Xmn512m -XX:+UseSerialGC"
+RESPONSE_SECONDS_MAX = 150  # After the end of the load.
+# A large young generation, so that the client's collections delay few records.  lz4 has native code.
+JAVA_SIZING = "-Xms640m -Xmx640m -Xmn512m -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED"
 
 
 class StockClient:
     """One program for all clusters, so that they meet the same state of its JIT.  It starts again after a failure."""
 
-    def __init__(self, name: str, command: Sequence[str | pathlib.Path]) -> None:
-        self.name, self.command = name, command
+    def __init__(self) -> None:
         self.process: subprocess.Popen[str] | None = None
 
     @property
     def pid(self) -> int:
         if self.process is None:
-            self.process = subprocess.Popen(self.command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
-                                            env={**os.environ, "MUIR_JAVA_SIZING": JAVA_SIZING}, preexec_fn=die_with_parent)
+            self.process = subprocess.Popen([HARNESS / "run-java", "muir.compat.StockLoad"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                            text=True, env={**os.environ, "MUIR_JAVA_SIZING": JAVA_SIZING}, preexec_fn=die_with_parent)
         return self.process.pid
 
     def kill(self) -> None:
@@ -55,12 +52,12 @@ class StockClient:
                 self.process.communicate()
         self.process = None
 
-    def call(self, *words: object) -> Any:
+    def call(self, *words: object, load_seconds: float = 0) -> Any:
         pid, command = self.pid, " ".join(map(str, words))
         print(command, file=self.process.stdin, flush=True)
-        is_ready = select.select([self.process.stdout], [], [], RESPONSE_SECONDS_MAX)[0]
+        is_ready = select.select([self.process.stdout], [], [], load_seconds + RESPONSE_SECONDS_MAX)[0]
         if not is_ready or not (line := self.process.stdout.readline()):
-            raise BenchFailed(f"{self.name} (process {pid}) did not respond to: {command}")
+            raise BenchFailed(f"the Java client (process {pid}) did not respond to: {command}")
         return json.loads(line)
 
     @contextlib.contextmanager
@@ -72,11 +69,3 @@ class StockClient:
         except BaseException:
             self.kill()
             raise
-
-
-def java_client() -> StockClient:
-    return StockClient("Java", [HARNESS / "run-java", "muir.compat.StockLoad"])
-
-
-def librdkafka(program: pathlib.Path) -> StockClient:
-    return StockClient("librdkafka", [program])

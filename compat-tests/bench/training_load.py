@@ -6,15 +6,14 @@ import pathlib
 import tempfile
 
 import real_load
-import report
-import stock_clients
+from stock_clients import StockClient
 
-SECONDS = 4
+REAL_SECONDS, PLAIN_SECONDS = 4.8, 4
 
 
 def main() -> None:
     with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as stack:
-        java = stock_clients.java_client()
+        java = StockClient()
         stack.callback(java.kill)
         cluster = real_load.SecureCluster(pathlib.Path(folder), {"controlled.shutdown.enable": "false"}, ["muir"] * 3)
         cluster.nodes[0].settings["muir.shards"] = "1"
@@ -24,10 +23,10 @@ def main() -> None:
         cluster.create_topic_and_acls()
         with java.session():
             for rate in 1000, 5000, 1000:
-                report.write(java, cluster, rate, SECONDS)
+                cluster.run_load(java, round(rate * REAL_SECONDS), rate)
         with java.session():
-            java.call("write", cluster.bootstrap, *cluster.topic, 5000 * SECONDS, 5000)
-            java.call("read", cluster.bootstrap, *cluster.topic, 5000 * SECONDS)
+            java.call("write", cluster.bootstrap, *cluster.topic, 5000 * PLAIN_SECONDS, 5000)
+            java.call("read", cluster.bootstrap, *cluster.topic, 5000 * PLAIN_SECONDS)
         for node in cluster.nodes:
             node.stop()  # The profile is written at the end of the process.
 
