@@ -30,7 +30,6 @@ muir_test_program(compat_load cold LINK PkgConfig::RDKAFKA SOURCES faults/node/h
 muir_test_program(upgrade_load cold LINK PkgConfig::RDKAFKA SOURCES faults/node/history.cc operations/upgrade/load.cc)
 muir_test_program(transaction_load hot LINK server_cli SOURCES bench/transaction_load/*.cc)
 muir_test_program(group_load hot LINK server_cli SOURCES bench/group_load/*.cc)
-muir_test_program(librdkafka_load hot LINK PkgConfig::RDKAFKA SOURCES bench/librdkafka_load.cc)
 muir_test_program(bench_floor hot LINK wire SOURCES bench/floor/*.cc)
 
 file(GLOB differential CONFIGURE_DEPENDS protocol/differential/*.cc)

@@ -12,7 +12,7 @@ packages_first=("${packages_format[@]}" libgtest-dev libgmock-dev "libboost-cont
   openjdk-17-jdk-headless maven openssl python3-venv krb5-kdc krb5-admin-server krb5-user libsasl2-modules libsasl2-modules-gssapi-mit)
 command -v npm >/dev/null || packages_first+=(nodejs npm)  # Node may have come from elsewhere, and Debian's would be in the way.
 packages_test=("${packages_first[@]}" clang-19 libclang-rt-19-dev python3-yaml strace e2fsprogs iproute2 nftables prometheus
-  sasl2-bin slapd curl jq netcat-openbsd procps gnuplot-nox json-schema-test-suite)
+  sasl2-bin slapd curl jq netcat-openbsd procps json-schema-test-suite)
 packages_lint=("clang-tidy-$clang_tidy")
 packages_package=(dpkg-dev file debootstrap systemd-container)
 packages_release=(dpkg-dev file rpm zstd)
