@@ -110,8 +110,8 @@ class ReturningNodes(ClusterTest):
         second.settings = {**FAST_CLEANER, "log.cleanup.policy": "compact"}
         second.start()
         create(first, "orders", [1, 2, 3], SHORT_SEGMENTS)
-        for _ in range(5):
-            append(first, "orders", keyed(b"same", b"value"))
+        for age_ms in 30, 20, 10:  # A segment is closed by the timestamps of its records.
+            append(first, "orders", record_batch([b"value"], int(time.time() * 1000) - age_ms, key=b"same"))
         wait_for_line(second, "Not compacting a log")
         self.assertNotIn("Cleaned log", second.log.read_text())
 
