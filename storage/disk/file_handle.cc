@@ -4,9 +4,10 @@
 
 namespace muir::storage {
 
-// Opens the file if it can: a segment that is renamed for deletion may be removed while it still has readers.
+// Opens the file if it can: a segment that is renamed for deletion may be removed while it still has readers.  The file
+// stays open during the rename, because a reader would not know under which name to find it.
 Task<Result<void>> FileHandle::rename_to(std::string path) {
-  static_cast<void>(co_await get());
+  const auto pinned = co_await get();
   const auto renamed = co_await disk_->rename(path_, path);
   if (!renamed) co_return renamed.error();
   path_ = std::move(path);

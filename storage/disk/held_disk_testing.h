@@ -20,8 +20,10 @@ class HeldDisk final : public Disk {
   void hold_opens() { is_holding_opens_ = true; }
   // Holds reads, too.
   void hold_reads() { is_holding_reads_ = true; }
+  // Holds renames after they have taken effect, and truncations before they do.
+  void hold_changes() { is_holding_changes_ = true; }
   // Lets later calls pass.  What is held already stays held.
-  void stop_holding() { is_holding_ = is_holding_opens_ = is_holding_reads_ = false; }
+  void stop_holding() { is_holding_ = is_holding_opens_ = is_holding_reads_ = is_holding_changes_ = false; }
   void release_one() {
     Held& held = *held_.front();
     held_.pop_front();
@@ -41,7 +43,10 @@ class HeldDisk final : public Disk {
   }
   Io<std::optional<FileStatus>> status(const std::string& path) override { return disk_.status(path); }
   Io<std::vector<std::string>> list(const std::string& directory) override { return disk_.list(directory); }
-  Io<> rename(const std::string& from, const std::string& to) override { return disk_.rename(from, to); }
+  Io<> rename(const std::string& from, const std::string& to) override {
+    if (is_holding_changes_) return hold(this, disk_.rename(from, to).get());
+    return disk_.rename(from, to);
+  }
   Io<> remove(const std::string& path) override { return disk_.remove(path); }
   Io<> create_directory(const std::string& path) override { return disk_.create_directory(path); }
   Io<> remove_directory(const std::string& path) override { return disk_.remove_directory(path); }
@@ -65,7 +70,10 @@ class HeldDisk final : public Disk {
     }
     Io<> sync_data() override { return disk_.answer_later(file_->sync_data().get()); }
     bool has_unsynced_writes() const override { return file_->has_unsynced_writes(); }
-    Io<> truncate(std::uint64_t size_bytes) override { return file_->truncate(size_bytes); }
+    Io<> truncate(std::uint64_t size_bytes) override {
+      if (disk_.is_holding_changes_) return truncate_later(&disk_, file_, size_bytes);
+      return file_->truncate(size_bytes);
+    }
     Io<> preallocate(std::uint64_t size_bytes) override { return file_->preallocate(size_bytes); }
     Io<std::uint64_t> size() override { return file_->size(); }
     Io<> set_modified(std::int64_t modified_ms) override { return file_->set_modified(modified_ms); }
@@ -99,6 +107,11 @@ class HeldDisk final : public Disk {
     co_return file->read(position, into).get();
   }
 
+  static Task<Result<void>> truncate_later(HeldDisk* disk, FilePtr file, std::uint64_t size_bytes) {
+    static_cast<void>(co_await hold(disk, ok()));
+    co_return file->truncate(size_bytes).get();
+  }
+
   Io<> answer_later(Result<void> outcome) {
     ++syncs_;
     if (!is_holding_) return outcome;
@@ -115,6 +128,7 @@ class HeldDisk final : public Disk {
   bool is_holding_ = false;
   bool is_holding_opens_ = false;
   bool is_holding_reads_ = false;
+  bool is_holding_changes_ = false;
   std::size_t syncs_ = 0;
   std::deque<Held*> held_;
 };

@@ -28,6 +28,14 @@ Task<bool> file_lacks_only_empty_epochs(LogState& log) {
   co_return stored->entries() == needed.entries();
 }
 
+// A read that misses a file during the rename must not take that for a failure of the disk.
+Task<Result<void>> close_and_rename(LogState& log, const std::string& target) {
+  log.closed = true;
+  const auto renamed = co_await log.disk.rename(log.directory, target);
+  log.closed = renamed.has_value();
+  co_return renamed;
+}
+
 }  // namespace
 
 Log::Log(Disk& disk, const LogOpenParams& params, const Clock& clock)
@@ -112,7 +120,7 @@ Task<Result<std::string>> Log::mark_deleted() {
   const std::string parent = parent_directory(state_.directory);
   const std::string target =
       parent + "/" + unique_directory_name(state_.name.topic, state_.name.partition, kDeleteDirSuffix);
-  const auto renamed = co_await state_.disk.rename(state_.directory, target);
+  const auto renamed = co_await close_and_rename(state_, target);
   if (!renamed && !is_out_of_space(renamed.error())) co_return state_.failed(renamed.error());
   state_.closed = true;
   if (!renamed) {  // There is no room for the longer name.
@@ -141,9 +149,8 @@ Task<Result<void>> Log::keep(std::string topic, bool is_whole) {
   if (done) mark.last_batch = co_await position_of_last_batch(*state_.segments.active(), mark.end);
   if (done) done = co_await write_kept_mark(state_.disk, state_.directory, mark);
   if (done) done = co_await remove_kept_log(state_.disk, target);
-  if (done) done = co_await state_.disk.rename(state_.directory, target);
+  if (done) done = co_await close_and_rename(state_, target);
   if (!done) co_return done;
-  state_.closed = true;
   co_return co_await state_.disk.sync_directory(parent);
 }
 

@@ -1,4 +1,4 @@
-// Tests reads that run while the log is being truncated or compacted.
+// Tests reads that run while the log is being truncated, compacted or deleted.
 #include <functional>
 
 #include <gtest/gtest.h>
@@ -42,6 +42,7 @@ struct LogTruncation : ::testing::Test, LogBench {
   void during(Task<Result<T>> truncation, const std::function<void()>& look) {
     held.hold();
     held.hold_opens();
+    held.hold_changes();
     tasks.spawn("truncation", expect_success(std::move(truncation)));
     ASSERT_GT(held.held(), 0u);
     while (held.held() > 0) {
@@ -138,6 +139,33 @@ TEST(LogCompaction, GivesAReadThatItOvertakesTheCleanedRecords) {
   ASSERT_TRUE(slice && *slice);
   EXPECT_EQ((*slice)->base_offset, Offset{1});
   EXPECT_GT((*slice)->bytes.size_bytes, 0u);
+}
+
+Task<void> delete_log(Log* log) {
+  const auto deleted = co_await log->mark_deleted();
+  EXPECT_TRUE(deleted);
+}
+
+TEST(LogDeletion, AReadDuringTheRenameIsNoFailureOfTheDisk) {
+  CleaningBench bench;
+  bench.open();
+  ASSERT_TRUE(bench.put("key", "value"));
+  bench.close();
+  HeldDisk held(bench.disk);
+  bench.log = open_on(held, bench);
+  TaskGroup tasks;
+  std::optional<Result<LogSlice>> slice;
+  held.hold_changes();
+  tasks.spawn("deletion", delete_log(bench.log.get()));
+  ASSERT_EQ(held.held(), 1u);
+
+  tasks.spawn("read", read_from_start(bench.log.get(), &slice));
+  held.release_all();
+
+  ASSERT_TRUE(slice);
+  EXPECT_EQ(slice->error(), Errc::closed);
+  EXPECT_FALSE(bench.log->is_offline());
+  bench.log.reset();
 }
 
 }  // namespace

@@ -111,6 +111,21 @@ class DirectorySync final : public SyncCall {
   const std::string& path_;
 };
 
+// Makes a call that may wait for the file system's journal.  `change` returns an Io<> that is ready at once.
+template <class F>
+Task<Result<void>> change_on_pool(Pool* pool, DiskCalls* calls, F change) {
+  const CpuAccountPtr payer(CpuAccount::current());
+  const auto changed = co_await pool->run([&] { return watched(*calls, change).get(); });
+  CpuAccount::enter(payer);
+  co_return changed;
+}
+
+template <class F>
+Io<> off_shard(Pool& pool, DiskCalls& calls, F change) {
+  if (may_block()) return watched(calls, change);
+  return change_on_pool(&pool, &calls, std::move(change));
+}
+
 bool is_cached(int fd, std::uint64_t position) {
   std::byte byte;
   return storage::read_cached(fd, position, {&byte, 1}).has_value();
@@ -183,9 +198,11 @@ class ThreadedFile final : public storage::File, public std::enable_shared_from_
   // A sync of the whole file system is one of this file too, and the file below does not hear of it.
   bool has_unsynced_writes() const override { return changes_.any(); }
   Io<> truncate(std::uint64_t size_bytes) override {
-    auto cut = file_->truncate(size_bytes);
-    changes_.changed();
-    return cut;
+    return off_shard(pool_, calls_, [self = shared_from_this(), size_bytes] {
+      auto cut = self->file_->truncate(size_bytes);
+      self->changes_.changed();
+      return cut;
+    });
   }
   Io<> preallocate(std::uint64_t size_bytes) override { return file_->preallocate(size_bytes); }
   Io<std::uint64_t> size() override { return file_->size(); }
@@ -263,11 +280,6 @@ Task<Result<void>> sync_directory_on_thread(storage::Disk* disk, storage::SyncTh
   co_return synced;
 }
 
-Task<Result<void>> remove_on_pool(storage::Disk* disk, Pool* pool, std::string path) {
-  const auto removed = co_await pool->run([&] { return disk->remove(path).get(); });
-  co_return removed;
-}
-
 Task<Result<void>> aside_on_pool(Pool* pool, std::function<void()> work) {
   co_await pool->run_paid(std::move(work));
   co_return ok();
@@ -313,8 +325,7 @@ Task<Result<FilePtr>> ThreadedDisk::open_with_next_descriptor(std::string path, 
 }
 
 Io<> ThreadedDisk::remove(const std::string& path) {
-  if (may_block()) return disk_.remove(path);
-  return remove_on_pool(&disk_, &pool_, path);
+  return off_shard(pool_, calls_, [this, path] { return disk_.remove(path); });
 }
 
 Io<> ThreadedDisk::aside(std::function<void()> work) {
@@ -332,12 +343,14 @@ Io<> ThreadedDisk::sync_directory(const std::string& path) {
 Io<std::optional<storage::FileStatus>> ThreadedDisk::status(const std::string& path) { return disk_.status(path); }
 Io<std::vector<std::string>> ThreadedDisk::list(const std::string& directory) { return disk_.list(directory); }
 Io<> ThreadedDisk::rename(const std::string& from, const std::string& to) {
-  return watched(calls_, [&] { return disk_.rename(from, to); });
+  return off_shard(pool_, calls_, [this, from, to] { return disk_.rename(from, to); });
 }
 Io<> ThreadedDisk::create_directory(const std::string& path) {
-  return watched(calls_, [&] { return disk_.create_directory(path); });
+  return off_shard(pool_, calls_, [this, path] { return disk_.create_directory(path); });
 }
-Io<> ThreadedDisk::remove_directory(const std::string& path) { return disk_.remove_directory(path); }
+Io<> ThreadedDisk::remove_directory(const std::string& path) {
+  return off_shard(pool_, calls_, [this, path] { return disk_.remove_directory(path); });
+}
 Io<std::unique_ptr<storage::DiskLock>> ThreadedDisk::lock(const std::string& path) { return disk_.lock(path); }
 
 }  // namespace muir::server

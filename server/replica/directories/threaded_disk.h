@@ -11,10 +11,10 @@
 
 namespace muir::server {
 
-// Takes from a shard what would wait for a disk: syncs go to the SyncThreads of their log directory, reads that the
-// page cache cannot serve and removals to a pool, and their answers come back to the shard that asked.  Everything
-// else, and everything that is asked on a thread that is no shard's, is answered inline by `disk`, which must do so.
-// If the process has no descriptor left, open() waits for one without blocking the shard (descriptor_reserve.h).
+// Keeps a shard from waiting for a disk.  Syncs go to the SyncThreads of their log directory.  Reads that the page
+// cache cannot serve, renames, removals, new directories and truncations go to a pool.  `disk` must respond inline; it
+// serves all other calls, and all calls from threads that belong to no shard. If the process has no descriptor left,
+// open() waits for one without blocking the shard (descriptor_reserve.h).
 //
 // Outlives every file that it opened, and the shards that use it.  Any thread may use it.
 class ThreadedDisk final : public storage::Disk {

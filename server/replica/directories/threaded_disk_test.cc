@@ -47,11 +47,15 @@ class GatedDisk final : public storage::Disk {
   }
   Io<std::optional<storage::FileStatus>> status(const std::string& path) override { return disk_.status(path); }
   Io<std::vector<std::string>> list(const std::string& directory) override { return disk_.list(directory); }
-  Io<> rename(const std::string& from, const std::string& to) override { return disk_.rename(from, to); }
+  Io<> rename(const std::string& from, const std::string& to) override {
+    return pass([&] { return disk_.rename(from, to).get(); });
+  }
   Io<> remove(const std::string& path) override {
     return pass([&] { return disk_.remove(path).get(); });
   }
-  Io<> create_directory(const std::string& path) override { return disk_.create_directory(path); }
+  Io<> create_directory(const std::string& path) override {
+    return pass([&] { return disk_.create_directory(path).get(); });
+  }
   Io<> remove_directory(const std::string& path) override { return disk_.remove_directory(path); }
   Io<> sync_directory(const std::string& path) override {
     return pass([&] { return disk_.sync_directory(path).get(); });
@@ -79,7 +83,9 @@ class GatedDisk final : public storage::Disk {
       return disk_.pass([&] { return file_->sync_data().get(); });
     }
     bool has_unsynced_writes() const override { return file_->has_unsynced_writes(); }
-    Io<> truncate(std::uint64_t size_bytes) override { return file_->truncate(size_bytes); }
+    Io<> truncate(std::uint64_t size_bytes) override {
+      return disk_.pass([&] { return file_->truncate(size_bytes).get(); });
+    }
     Io<> preallocate(std::uint64_t size_bytes) override { return file_->preallocate(size_bytes); }
     Io<std::uint64_t> size() override { return file_->size(); }
     Io<> set_modified(std::int64_t modified_ms) override { return file_->set_modified(modified_ms); }
@@ -222,6 +228,20 @@ TEST_F(ThreadedDiskTest, ARemovalIsWaitedForByNobodyElse) {
   open_gate();
   EXPECT_TRUE(wait_for(removed));
   EXPECT_FALSE(std::filesystem::exists(path));
+}
+
+TEST_F(ThreadedDiskTest, AShardServesOthersDuringRenamesNewDirectoriesAndTruncations) {
+  const auto renamed = start<void>([](ThreadedDiskTest& t) { return t.disk.rename(t.path, t.dir + "/renamed"); });
+  const auto created = start<void>([](ThreadedDiskTest& t) { return t.disk.create_directory(t.dir + "/new"); });
+  const auto truncated = start<void>([](ThreadedDiskTest& t) { return t.file->truncate(7); });
+  EXPECT_TRUE(*shards.start(shards.a, something_else()));
+  EXPECT_FALSE(*renamed || *created || *truncated);
+
+  open_gate();
+  EXPECT_TRUE(wait_for(renamed) && wait_for(created) && wait_for(truncated));
+  EXPECT_EQ(std::filesystem::file_size(dir + "/renamed"), 7u);
+  EXPECT_TRUE(std::filesystem::is_directory(dir + "/new"));
+  EXPECT_EQ(slow.on_shards, 0);
 }
 
 TEST_F(ThreadedDiskTest, AShardServesOthersWhileWorkIsDoneAside) {

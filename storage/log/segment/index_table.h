@@ -7,6 +7,7 @@
 
 #include "storage/disk/file_handle.h"
 #include "storage/log/files/errc.h"
+#include "storage/log/segment/stale_tail.h"
 #include "wire/base/ids.h"
 
 namespace muir::storage {
@@ -41,7 +42,8 @@ class IndexTable {
     const auto used = co_await used_entries(*file, *file_bytes / Entry::kBytes);
     if (!used) co_return used.error();
     count_ = written_ = *used;
-    file_is_longer_ = count_ * Entry::kBytes != *file_bytes;
+    tail_.clear();
+    tail_.note(count_ * Entry::kBytes != *file_bytes);
     const auto last = co_await load_last();
     co_return last;
   }
@@ -63,13 +65,15 @@ class IndexTable {
     entries_.clear();
     count_ = written_ = 0;
     last_.reset();
-    resident_ = file_is_longer_ = dirty_ = true;
+    resident_ = dirty_ = true;
+    tail_.note(true);
   }
 
   // The same of a file that was just created.
   void begin_empty() {
     reset();
-    file_is_longer_ = dirty_ = false;
+    dirty_ = false;
+    tail_.clear();
   }
 
   // Gives memory and descriptor back.  Everything was written out.
@@ -106,7 +110,7 @@ class IndexTable {
     resident_ = true;
     dirty_ |= count < count_;
     count_ = count;
-    file_is_longer_ |= written_ > count;
+    tail_.note(written_ > count);
     written_ = std::min(written_, count);
     last_ = count == 0 ? std::nullopt : std::optional(entries_.back());
     co_return ok();
@@ -153,7 +157,8 @@ class IndexTable {
 
   // The file has exactly the entries, not durably yet.
   Task<Result<void>> write_out() {
-    if (written_ == count_ && !file_is_longer_) co_return ok();
+    if (const auto cut = co_await tail_.remove(file_, written_, Entry::kBytes); !cut) co_return cut;
+    if (written_ == count_) co_return ok();
     const auto file = co_await file_.get();
     if (!file) co_return file.error();
     const std::size_t first = written_, end = count_;
@@ -161,16 +166,9 @@ class IndexTable {
     for (std::size_t i = first; i < end; ++i)
       entries_[i - first_resident()].encode(bytes.data() + (i - first) * Entry::kBytes, base_offset_);
     const ByteView whole = bytes;
-    if (file_is_longer_) {
-      const auto cut = co_await (*file)->truncate(first * Entry::kBytes);
-      if (!cut) co_return cut.error();
-      file_is_longer_ = false;
-    }
-    if (!bytes.empty()) {
-      const auto written = co_await (*file)->write(first * Entry::kBytes, {&whole, 1});
-      file_is_longer_ = !written;  // By what of it got there.
-      if (!written) co_return written.error();
-    }
+    const auto written = co_await (*file)->write(first * Entry::kBytes, {&whole, 1});
+    tail_.note(!written);  // A part may have been written.
+    if (!written) co_return written.error();
     written_ = end;
     co_return ok();
   }
@@ -244,8 +242,8 @@ class IndexTable {
   std::optional<Entry> last_;
   std::size_t count_ = 0;
   std::size_t written_ = 0;  // Entries that the file has.
+  StaleTail tail_;
   bool resident_ = false;
-  bool file_is_longer_ = false;  // Bytes behind the written entries are to be cut off.
   bool dirty_ = false;
 };
 

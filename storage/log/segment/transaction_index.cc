@@ -30,7 +30,7 @@ std::uint8_t parity_of(const AbortedTxn& txn) {
 
 Task<Result<void>> TransactionIndex::load() {
   reset();
-  file_is_longer_ = false;
+  tail_.clear();
   const auto status = co_await disk_.status(file_.path());
   if (!status) co_return status.error();
   if (!*status) co_return ok();
@@ -64,7 +64,7 @@ void TransactionIndex::reset() {
   parities_.clear();
   is_damaged_ = false;
   last_.reset();
-  file_is_longer_ = true;
+  tail_.note(true);
 }
 
 Result<void> TransactionIndex::append(const AbortedTxn& txn) {
@@ -162,7 +162,7 @@ Task<Result<void>> TransactionIndex::truncate_to(Offset offset) {
     if (entries->empty()) co_return Errc::corrupt_index;
     last_ = entries->front();
   }
-  file_is_longer_ |= written_ > *kept;
+  tail_.note(written_ > *kept);
   written_ = std::min(written_, *kept);
   unwritten_.resize(*kept - written_);
   count_ = *kept;
@@ -171,16 +171,16 @@ Task<Result<void>> TransactionIndex::truncate_to(Offset offset) {
 }
 
 Task<Result<void>> TransactionIndex::write_out() {
-  if (unwritten_.empty() && !file_is_longer_) co_return ok();
+  if (unwritten_.empty() && !tail_.exists()) co_return ok();
   const auto status = co_await disk_.status(file_.path());
   if (!status) co_return status.error();
   if (!*status && unwritten_.empty()) {
-    file_is_longer_ = false;
+    tail_.clear();
     co_return ok();
   }
   name_is_new_ |= !*status;
   dirty_ = true;
-  const auto cut = co_await cut_file();
+  const auto cut = co_await tail_.remove(file_, written_, AbortedTxn::kBytes);
   if (!cut) co_return cut.error();
   if (unwritten_.empty()) co_return ok();
   const auto file = co_await file_.get();
@@ -190,22 +190,12 @@ Task<Result<void>> TransactionIndex::write_out() {
   for (std::size_t i = 0; i < unwritten_.size(); ++i) unwritten_[i].encode(bytes.data() + i * AbortedTxn::kBytes);
   const ByteView whole = bytes;
   const auto written = co_await (*file)->write(first * AbortedTxn::kBytes, {&whole, 1});
-  file_is_longer_ |= !written;  // A part may have been written.
+  tail_.note(!written);  // A part may have been written.
   if (!written) co_return written.error();
   if (end <= written_) co_return ok();  // Another call has written the same meanwhile.
   unwritten_.erase(unwritten_.begin(), unwritten_.begin() + static_cast<std::ptrdiff_t>(end - written_));
   unwritten_.shrink_to_fit();
   written_ = end;
-  co_return ok();
-}
-
-Task<Result<void>> TransactionIndex::cut_file() {
-  if (!file_is_longer_) co_return ok();
-  const auto file = co_await file_.get();
-  if (!file) co_return file.error();
-  const auto cut = co_await (*file)->truncate(written_ * AbortedTxn::kBytes);
-  if (!cut) co_return cut.error();
-  file_is_longer_ = false;
   co_return ok();
 }
 

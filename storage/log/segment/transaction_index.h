@@ -7,6 +7,7 @@
 #include "storage/disk/file_handle.h"
 #include "storage/log/batches/aborted_txn.h"
 #include "storage/log/files/errc.h"
+#include "storage/log/segment/stale_tail.h"
 
 namespace muir::storage {
 
@@ -62,7 +63,6 @@ class TransactionIndex {
   Task<Result<std::size_t>> first_reaching(Offset from);
   std::vector<AbortedTxn> unwritten_from(std::size_t slot) const;
   Task<Result<void>> check_entries();
-  Task<Result<void>> cut_file();
 
   Disk& disk_;
   FileHandle file_;
@@ -74,9 +74,9 @@ class TransactionIndex {
   std::uint32_t checksum_ = 0;
   std::vector<std::uint8_t> parities_;  // One for each entry.
   bool is_damaged_ = false;
-  bool file_is_longer_ = false;  // Bytes behind the written entries are to be cut off, if there is a file.
-  bool name_is_new_ = false;     // The directory is to be synced.
-  bool dirty_ = false;           // Written out and not synced.
+  StaleTail tail_;
+  bool name_is_new_ = false;  // The directory is to be synced.
+  bool dirty_ = false;        // Written out and not synced.
 };
 
 }  // namespace muir::storage

@@ -3,7 +3,9 @@
 #include <gtest/gtest.h>
 
 #include "storage/disk/faulty_disk_testing.h"
+#include "storage/disk/held_disk_testing.h"
 #include "storage/log/batches_testing.h"
+#include "wire/base/task_group.h"
 
 namespace muir::storage {
 namespace {
@@ -49,6 +51,31 @@ TEST(TransactionIndex, CutsOffWhatAFailedWriteHasLeft) {
   ASSERT_TRUE(index.sync().run_inline());
 
   EXPECT_TRUE(bench.disk.content(kPath).empty());
+}
+
+Task<void> write_index_out(TransactionIndex* index) {
+  const auto written = co_await index->write_out();
+  EXPECT_TRUE(written);
+}
+
+TEST(TransactionIndex, ASlowTruncationRemovesNoLaterEntry) {
+  IndexBench bench;
+  HeldDisk held(bench.disk);
+  TransactionIndex index(held, kPath, Offset{0});
+  ASSERT_TRUE(index.append(txn(1, 0, 3, 4)));
+  ASSERT_TRUE(index.write_out().run_inline());
+  ASSERT_TRUE(index.truncate_to(Offset{0}).run_inline());
+  TaskGroup tasks;
+  held.hold_changes();
+  tasks.spawn("slow", write_index_out(&index));
+  ASSERT_EQ(held.held(), 1u);
+  held.stop_holding();
+
+  ASSERT_TRUE(index.append(txn(2, 0, 5, 6)));
+  tasks.spawn("fast", write_index_out(&index));
+  held.release_all();
+
+  EXPECT_EQ(bench.disk.content(kPath).size(), AbortedTxn::kBytes);
 }
 
 TEST(TransactionIndex, HasNoFileBeforeTheFirstEntry) {
