@@ -48,6 +48,13 @@ TlsResult<> choose_protocols(SSL_CTX* context, const TlsSettings& settings) {
     return TlsError{
         fmt::format("ssl.enabled.protocols [{}] and ssl.cipher.suites [{}] allow neither TLSv1.2 nor TLSv1.3",
                     fmt::join(settings.enabled_protocols, ","), fmt::join(settings.cipher_suites, ","))};
+  const std::string groups = fmt::format("{}", fmt::join(settings.named_groups, ":"));
+  if (!groups.empty() && ::SSL_CTX_set1_groups_list(context, groups.c_str()) != 1) {
+    ::ERR_clear_error();
+    return TlsError{fmt::format(
+        "muir.ssl.named.groups [{}] has an unknown or repeated group: use names such as x25519 and secp256r1",
+        fmt::join(settings.named_groups, ","))};
+  }
   ::SSL_CTX_set_min_proto_version(context, has_12 ? TLS1_2_VERSION : TLS1_3_VERSION);
   ::SSL_CTX_set_max_proto_version(context, has_13 ? TLS1_3_VERSION : TLS1_2_VERSION);
   return {};

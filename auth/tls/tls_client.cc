@@ -13,6 +13,7 @@ TlsResult<std::shared_ptr<const TlsClient>> TlsClient::create(const TlsSettings&
   if (!chosen) return chosen.error();
   ::SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
   ::SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+  SavedSessions::install(context);
   const auto trusts = client->set_trust(settings);
   if (!trusts) return trusts.error();
   const auto has_key = client->set_key(settings);
@@ -50,7 +51,7 @@ TlsResult<> TlsClient::set_key(const TlsSettings& settings) {
   return {};
 }
 
-SslPtr TlsClient::new_connection(const std::string& host) const {
+SslPtr TlsClient::new_connection(const std::string& host, std::uint16_t port) const {
   SslPtr connection(::SSL_new(context_.get()));
   if (!connection) return nullptr;
   X509_VERIFY_PARAM* const expected = ::SSL_get0_param(connection.get());
@@ -59,6 +60,7 @@ SslPtr TlsClient::new_connection(const std::string& host) const {
   const bool is_name = !is_ip && !host.empty();
   if (is_name) ::SSL_set_tlsext_host_name(connection.get(), host.c_str());
   if (is_name && checks_host_) ::SSL_set1_host(connection.get(), host.c_str());
+  if (port != 0) sessions_.offer(connection.get(), host, port);
   ::SSL_set_connect_state(connection.get());
   return connection;
 }

@@ -69,8 +69,9 @@ class TlsFilter::Call {
   ByteBio io_;
 };
 
-TlsFilter::TlsFilter(std::shared_ptr<const TlsClient> client, const std::string& host) : client_(std::move(client)) {
-  static_cast<void>(use(client_->new_connection(host)));  // The handshake reports a failure.
+TlsFilter::TlsFilter(std::shared_ptr<const TlsClient> client, const std::string& host, std::uint16_t port)
+    : client_(std::move(client)) {
+  static_cast<void>(use(client_->new_connection(host, port)));  // The handshake reports a failure.
 }
 
 Result<> TlsFilter::use(SslPtr connection) {
@@ -110,6 +111,7 @@ Error TlsFilter::failed(int result, TlsErrc otherwise) {
       return failure_ = TlsErrc::closed;
     default:
       reason_ = openssl_reason();
+      if (is_client()) SavedSessions::forget(ssl_.get());
       if (const long verdict = ::SSL_get_verify_result(ssl_.get()); verdict != X509_V_OK)
         reason_ += std::string(": ") + ::X509_verify_cert_error_string(verdict);
       return failure_ = otherwise;

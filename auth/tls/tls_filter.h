@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -31,13 +32,13 @@ Error make_error_code(TlsErrc errc);
 // side.  It knows no socket and never waits.  Bytes for the peer are appended to an `out` that the caller empties, also
 // after a failure: then it is an alert.  Bytes from the peer are taken from the front of `in`; what is left there
 // belongs to a later call.  A server creates OpenSSL's state on the first byte; between records it holds no buffer.
-// Owner: a connection, on its shard.
+// Owner: a connection; used by one thread at a time.
 class TlsFilter {
  public:
   // The server's side.
   explicit TlsFilter(std::shared_ptr<const TlsContext> context) : context_(std::move(context)) {}
-  // The client's side of a connection to `host`.
-  TlsFilter(std::shared_ptr<const TlsClient> client, const std::string& host);
+  // The client's side of a connection to `host` and `port`.
+  TlsFilter(std::shared_ptr<const TlsClient> client, const std::string& host, std::uint16_t port = 0);
 
   enum class Progress { done, needs_more };
 
@@ -46,6 +47,7 @@ class TlsFilter {
 
   // Makes a server's handshake pause when it knows server_name().  Call it before the first byte.
   void pause_at_client_hello() { pause_ = std::make_unique<ClientHelloPause>(); }
+  bool will_pause() const { return pause_ && !pause_->server_name; }
   // The next call of handshake() ends a pause, and needs no new bytes for that.
   bool is_paused() const { return pause_ && pause_->server_name && !pause_->has_ended; }
   // Calls TlsCredentials::install() during the pause.  handshake() reports a failure.
@@ -88,6 +90,7 @@ class TlsFilter {
   // Plain text of a record that was not all taken.
   std::size_t pending() const { return ssl_ ? static_cast<std::size_t>(::SSL_pending(ssl_.get())) : 0; }
 
+  bool is_client() const { return client_ != nullptr; }
   bool is_open() const { return is_open_; }
   bool is_resumed() const { return ssl_ && ::SSL_session_reused(ssl_.get()) == 1; }
   std::string protocol() const { return ssl_ ? ::SSL_get_version(ssl_.get()) : ""; }

@@ -263,6 +263,20 @@ TEST_F(TlsFilterTest, SettingsThatLeaveNothingAreRefused) {
   EXPECT_THAT(refusal(settings), HasSubstr("there is no key store"));
 }
 
+TEST_F(TlsFilterTest, OnlyTheNamedGroupsAreUsed) {
+  TlsSettings settings = test_settings();
+  settings.named_groups = {"secp256r1", "x25519"};
+  const Context context = make(settings);
+  for (const auto& [group, is_served] : {std::pair{"x25519", true}, {"secp256r1", true}, {"secp384r1", false}}) {
+    TestPeer peer;
+    ASSERT_EQ(::SSL_set1_groups_list(peer.ssl(), group), 1);
+    TlsFilter filter(context);
+    EXPECT_EQ(peer.shake_hands(filter).has_value(), is_served) << group;
+  }
+  settings.named_groups = {"x25519", "x255"};
+  EXPECT_THAT(refusal(settings), HasSubstr("muir.ssl.named.groups [x25519,x255] has an unknown"));
+}
+
 TEST_F(TlsFilterTest, GoodbyeEndsTheConnectionInOrder) {
   TestPeer peer;
   TlsFilter filter(make());

@@ -91,6 +91,7 @@ TlsSettings tls_settings(const BrokerConfig& config, const Endpoint& listener) {
   settings.protocol = keys.text("ssl.protocol");
   settings.enabled_protocols = split_list(keys.text("ssl.enabled.protocols"));
   settings.cipher_suites = split_list(keys.text("ssl.cipher.suites"));
+  settings.named_groups = split_list(keys.text("muir.ssl.named.groups"));
   settings.principal_mapping_rules = keys.text("ssl.principal.mapping.rules");
   settings.exports_send_keys = keys.boolean("muir.ssl.kernel.enable") && kernel_has_tls();
   settings.allow_legacy_algorithms = keys.boolean("muir.ssl.allow.legacy.algorithms");

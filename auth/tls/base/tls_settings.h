@@ -28,11 +28,12 @@ struct TlsSettings {
   std::string protocol = "TLSv1.3";                                     // ssl.protocol
   std::vector<std::string> enabled_protocols = {"TLSv1.2", "TLSv1.3"};  // ssl.enabled.protocols
   std::vector<std::string> cipher_suites;                               // ssl.cipher.suites; empty: our own choice.
-  std::string principal_mapping_rules = "DEFAULT";                      // ssl.principal.mapping.rules
-  bool allow_legacy_algorithms = true;                                  // muir.ssl.allow.legacy.algorithms
-  bool allow_dn_changes = false;                                        // ssl.allow.dn.changes
-  bool allow_san_changes = false;                                       // ssl.allow.san.changes
-  bool exports_send_keys = false;  // Whether TlsFilter::take_send_key() returns keys.
+  std::vector<std::string> named_groups;            // muir.ssl.named.groups; empty: all that OpenSSL offers.
+  std::string principal_mapping_rules = "DEFAULT";  // ssl.principal.mapping.rules
+  bool allow_legacy_algorithms = true;              // muir.ssl.allow.legacy.algorithms
+  bool allow_dn_changes = false;                    // ssl.allow.dn.changes
+  bool allow_san_changes = false;                   // ssl.allow.san.changes
+  bool exports_send_keys = false;                   // Whether TlsFilter::take_send_key() returns keys.
 
   bool operator==(const TlsSettings&) const = default;
 };

@@ -230,6 +230,9 @@ constexpr ConfigKey kMuirKeys[] = {
     {"muir.ssl.kernel.enable", BOOLEAN, "true", any_value(), LOW, read_only, honoured,
      "Whether the kernel encrypts what TLS 1.3 listeners send, if it has the module `tls`. Records then go from the "
      "page cache to the socket without a copy through the broker."},
+    {"muir.ssl.named.groups", LIST, "", any_value(), LOW, read_only, honoured,
+     "The groups that TLS may use for its key exchange, such as `x25519,secp256r1`. It may have the prefix of a "
+     "listener. Empty allows all that OpenSSL offers."},
     {"muir.strimzi.agent.config", STRING, kNull, any_value(), LOW, read_only, honoured,
      "The settings file of Strimzi's agent. With it the node reports its state on port 8443, and on port 8080 of "
      "loopback. The image for Strimzi sets it."},
