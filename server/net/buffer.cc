@@ -5,6 +5,8 @@
 
 #include <sys/mman.h>
 
+#include "server/net/request_memory.h"
+#include "server/runtime/pool.h"
 #include "wire/base/check.h"
 
 namespace muir::server {
@@ -15,6 +17,7 @@ struct BufferRef::Block {
   std::size_t capacity;
   std::size_t references;
   bool is_mapping;
+  std::size_t written = 0;
 
   void free() {
     if (is_mapping) {
@@ -37,6 +40,7 @@ BufferRef::~BufferRef() {
 std::byte* BufferRef::data() const { return block_->data; }
 std::size_t BufferRef::capacity() const { return block_->capacity; }
 bool BufferRef::is_shared() const { return block_->references > 1; }
+void BufferRef::note_written(std::size_t end) { block_->written = std::max(block_->written, end); }
 
 BufferPool::~BufferPool() {
   CHECK(in_use_ == 0);
@@ -92,7 +96,7 @@ void BufferPool::keep(BufferRef::Block* block) {
   kept_bytes_ += block->capacity;
   while (mappings_.size() > kKeptMappings || kept_bytes_ > kKeptBytesMax) {
     kept_bytes_ -= mappings_.front()->capacity;
-    mappings_.front()->free();
+    unmap(mappings_.front());
     mappings_.erase(mappings_.begin());
   }
 }
@@ -100,8 +104,29 @@ void BufferPool::keep(BufferRef::Block* block) {
 void BufferPool::give_back(BufferRef::Block* block) {
   --in_use_;
   if (!block->is_mapping && chunks_.size() < kKeptChunks) return chunks_.push_back(block);
-  if (!block->is_mapping || block->capacity > kKeptMappingBytesMax) return block->free();
+  if (!block->is_mapping) return block->free();
+  if (block->capacity > kKeptMappingBytesMax) return unmap(block);
   keep(block);
+}
+
+void BufferPool::unmap(BufferRef::Block* block) {
+  if (threads_ == nullptr || Shard::current() == nullptr || block->written <= kUnmappedAtOnceMax) return block->free();
+  Shard::current()->tasks().spawn("unmap a request", unmap_in_background(block));
+}
+
+// Other threads wait for their own mappings while one piece is unmapped.
+Task<void> BufferPool::unmap_in_background(BufferRef::Block* block) {
+  RequestMemory::Lease lease;
+  memory_->charge(lease, memory_->account_of(":unmapping"), static_cast<std::int64_t>(block->written));
+  co_await threads_->run([block] {
+    for (std::size_t done = kUnmappedAtOnceMax; done < block->written; done += kUnmappedAtOnceMax) {
+      ::munmap(block->data, kUnmappedAtOnceMax);
+      block->data += kUnmappedAtOnceMax;
+      block->capacity -= kUnmappedAtOnceMax;
+    }
+    block->free();
+    return true;
+  });
 }
 
 }  // namespace muir::server

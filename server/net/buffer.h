@@ -5,10 +5,13 @@
 #include <vector>
 
 #include "wire/base/bytes.h"
+#include "wire/base/task.h"
 
 namespace muir::server {
 
 class BufferPool;
+class Pool;
+class RequestMemory;
 
 // A counted reference to the memory that holds request frames.  The last reference returns the memory to its pool.
 // Used on one shard only: the count is not atomic.
@@ -26,7 +29,8 @@ class BufferRef {
   explicit operator bool() const { return block_ != nullptr; }
   std::byte* data() const;
   std::size_t capacity() const;
-  bool is_shared() const;  // There are other references to the same memory.
+  bool is_shared() const;              // There are other references to the same memory.
+  void note_written(std::size_t end);  // The bytes up to `end` now use memory.
 
  private:
   friend class BufferPool;
@@ -47,11 +51,19 @@ class BufferPool {
   static constexpr std::size_t kKeptMappings = 64;
   static constexpr std::size_t kKeptMappingBytesMax = 16 * 1024 * 1024;  // For one mapping.
   static constexpr std::size_t kKeptBytesMax = 16 * 1024 * 1024;         // For all kept mappings together.
+  static constexpr std::size_t kUnmappedAtOnceMax = 1024 * 1024;         // Written bytes; about 100 microseconds.
 
   BufferPool() = default;
   BufferPool(const BufferPool&) = delete;
   BufferPool& operator=(const BufferPool&) = delete;
   ~BufferPool();
+
+  // From now on `threads` unmaps larger mappings, and `memory` is charged with them until then.  The shard's tasks()
+  // wait for that.
+  void unmap_on(Pool& threads, RequestMemory& memory) {
+    threads_ = &threads;
+    memory_ = &memory;
+  }
 
   BufferRef chunk();
 
@@ -66,11 +78,15 @@ class BufferPool {
   void give_back(BufferRef::Block* block);
   BufferRef::Block* take_kept(std::size_t bytes);
   void keep(BufferRef::Block* block);
+  void unmap(BufferRef::Block* block);
+  Task<void> unmap_in_background(BufferRef::Block* block);
 
   std::vector<BufferRef::Block*> chunks_;
   std::vector<BufferRef::Block*> mappings_;  // Oldest first.
   std::size_t kept_bytes_ = 0;               // The total size of mappings_.
   std::size_t in_use_ = 0;
+  Pool* threads_ = nullptr;
+  RequestMemory* memory_ = nullptr;
 };
 
 }  // namespace muir::server

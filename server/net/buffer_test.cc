@@ -1,10 +1,15 @@
 #include "server/net/buffer.h"
 
 #include <algorithm>
+#include <future>
 #include <vector>
 
 #include <gtest/gtest.h>
 #include <sys/mman.h>
+
+#include "server/net/request_memory.h"
+#include "server/runtime/pool.h"
+#include "server/transport/fake_transport_testing.h"
 
 namespace muir::server {
 namespace {
@@ -120,6 +125,35 @@ TEST(BufferPool, UnmapsAMappingAboveTheKeptSize) {
 
   EXPECT_TRUE(is_mapped(kept_memory));
   EXPECT_FALSE(is_mapped(large_memory));
+}
+
+Task<void> occupy(Pool* threads, std::future<void>* is_free) {
+  co_await threads->run([is_free] { return is_free->wait(), true; });
+}
+
+TEST(BufferPool, ALargeMappingIsChargedUntilAThreadHasUnmappedIt) {
+  constexpr std::size_t kWritten = 20 * kMiB + 1;
+  ManualClock clock;
+  Shard shard{ShardId{0}, "test", clock};
+  Pool threads(1);
+  RequestMemory memory({});
+  BufferPool pool;
+  pool.unmap_on(threads, memory);
+  BufferRef mapping = pool.mapping(30 * kMiB);
+  std::byte* const begin = mapping.data();
+  mapping.note_written(kWritten);
+  std::promise<void> release;
+  std::future<void> is_free = release.get_future();
+  run_on(shard, [&] { shard.tasks().spawn("occupy", occupy(&threads, &is_free)); });
+
+  run_on(shard, [&] { mapping = {}; });
+  EXPECT_TRUE(is_mapped(begin));
+  EXPECT_EQ(memory.used(), static_cast<std::int64_t>(kWritten));
+
+  release.set_value();
+  while (shard.tasks().size() > 0) shard.run_turn(std::chrono::milliseconds(10));
+  EXPECT_FALSE(is_mapped(begin) || is_mapped(begin + 30 * kMiB - 4096));
+  EXPECT_EQ(memory.used(), 0);
 }
 
 TEST(BufferPool, ReturnsAnEmptyReferenceWithoutAddressSpace) {

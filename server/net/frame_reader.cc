@@ -137,6 +137,7 @@ Task<Result<>> FrameReader::read_more() {
     has_read_all_ = !count || *count < space;
     if (count) {
       end_ += *count;
+      memory_.note_written(end_);
       budget_.charge(lease_, account_, static_cast<std::int64_t>(*count));
       co_return ok();
     }

@@ -82,6 +82,7 @@ NetServer::NetServer(Services& services, std::vector<Shard*> shards, Options opt
       admission_(services),
       shards_(std::move(shards)),
       options_(options),
+      pool_(options.has_threads ? shards_.size() : 0, Pool::Standing::behind_shards),
       acceptor_(options.listener_shard != nullptr ? *options.listener_shard : *shards_.front()),
       choice_(shards_, options.shard_wait_max),
       quota_(options.count, options.quota_windows, options.inter_broker_listener),
@@ -95,7 +96,7 @@ NetServer::NetServer(Services& services, std::vector<Shard*> shards, Options opt
   for (Shard* shard : serving) {
     const RequestMemory::Limits limits{share(options.requests.bytes_max), share(options.requests.principal_bytes_max)};
     homes_.push_back(
-        std::make_unique<ShardConnections>(services, *shard, limits, share(options.held_response_bytes_max)));
+        std::make_unique<ShardConnections>(services, *shard, pool_, limits, share(options.held_response_bytes_max)));
   }
 }
 

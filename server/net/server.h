@@ -21,6 +21,7 @@
 #include "server/net/shard_choice.h"
 #include "server/net/tenant_admission.h"
 #include "server/runtime/log_rate_limiter.h"
+#include "server/runtime/pool.h"
 #include "server/runtime/shard.h"
 
 namespace muir::server {
@@ -56,6 +57,8 @@ class NetServer {
     Shard* listener_shard = nullptr;
     // New connections are closed while no data shard has responded for so long.
     std::chrono::milliseconds shard_wait_max{30'000};
+    // Whether TLS handshakes and large unmappings have threads, one for each shard.  Otherwise they run on the shards.
+    bool has_threads = false;
 
     // `limits` is a separate parameter, because the host names in it must be resolved first.
     static Options from(const BrokerConfig& config, ConnectionLimits limits);
@@ -173,6 +176,7 @@ class NetServer {
   TenantAdmission admission_;
   std::vector<Shard*> shards_;
   const Options options_;
+  Pool pool_;
   Shard& acceptor_;  // Uses all that follows, but for the connections of other shards.
   ShardChoice choice_;
   ConnectionQuota quota_;             // For the broker's listeners.

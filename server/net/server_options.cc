@@ -36,6 +36,7 @@ NetServer::Options NetServer::Options::from(const BrokerConfig& config, Connecti
   options.connection.authentication_max = config.muir_authentication_timeout_ms;
   options.connection.request_progress_max = config.muir_request_progress_timeout_ms;
   options.connection.response_progress_max = config.muir_response_progress_timeout_ms;
+  options.has_threads = true;
   options.count = std::move(limits);
   options.inter_broker_listener = config.inter_broker_listener_name;
   options.quota_windows = {config.quota_window_num, config.quota_window_size_seconds * 1000};

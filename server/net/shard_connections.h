@@ -20,8 +20,11 @@ namespace muir::server {
 // Owner: the NetServer.  Used on that shard.
 class ShardConnections {
  public:
-  ShardConnections(Services& services, Shard& s, RequestMemory::Limits request_limits, std::int64_t held_bytes_max)
-      : shard(s), requests(request_limits), held_answers(held_bytes_max), access(services, open) {}
+  ShardConnections(Services& services, Shard& s, Pool& threads, RequestMemory::Limits request_limits,
+                   std::int64_t held_bytes_max)
+      : shard(s), requests(request_limits), held_answers(held_bytes_max), handshakes(threads), access(services, open) {
+    pool.unmap_on(threads, requests);
+  }
 
   struct Inactive {
     Instant since;

@@ -12,11 +12,14 @@
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/metrics/shard_metrics.h"
 #include "server/tenancy/audit/audit_log.h"
+#include "server/tenancy/quota/client_quota_manager.h"
 #include "server/tenancy/quota/login_rates.h"
+#include "server/tenancy/quota/tenant_budget.h"
 #include "server/tenancy/tenant/tenant_cache.h"
 #include "server/tenancy/tenant/tenant_security.h"
 #include "server/tenancy/tenant/tenant_session.h"
 #include "server/transport/errc.h"
+#include "server/transport/handshake_queue.h"
 
 namespace muir::server {
 namespace {
@@ -86,6 +89,7 @@ Task<Result<>> TenantAdmission::choose_credentials(Session& session, Transport& 
   if (!is_in_networks(*tenant, session)) co_return reject_handshake(session, tenant.get(), kNotInNetworks);
   const bool has_turn = co_await wait_for_login_attempt(services_, session, *tenant);
   if (!has_turn) co_return reject_handshake(session, tenant.get(), kTooManyLogins);
+  set_handshake_owner(transport, services_.quotas.budget_of(*tenant));
 
   const TenantSecurity* const security = tenant->settings().security.get();
   if (security == nullptr || !security->has_credentials()) co_return ok();

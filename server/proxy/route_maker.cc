@@ -29,7 +29,8 @@ void keep_cluster(const Routes& before, RouteUse use, Route& route) {
   }
 }
 
-// `keys` is the word after `muir.proxy.`, for messages.  A probe is of the cluster of `served`.
+// `keys` is the word after `muir.proxy.`, for messages.  A probe is of the cluster of `served`.  It connects to each
+// broker before a switch, and leaves the TLS sessions that the connections of clients then resume.
 ConfigResult<std::shared_ptr<Route>> make_single_route(const RouteMaker& maker, const RouteSettings& settings,
                                                        std::string_view keys, RouteUse use,
                                                        const Route* served = nullptr) {
@@ -38,7 +39,8 @@ ConfigResult<std::shared_ptr<Route>> make_single_route(const RouteMaker& maker, 
     return invalid_config(fmt::format("Listener {}: cannot log in to the {} cluster: {}", listener, keys, *missing));
   NodeSecuritySettings wanted = settings.security;
   wanted.login = settings.login;
-  const auto security = NodeSecurity::load(wanted);
+  const auto security =
+      served != nullptr ? served->dialers.front()->security().with_login(settings.login) : NodeSecurity::load(wanted);
   if (!security)
     return invalid_config(fmt::format("Listener {}: cannot set up TLS by muir.proxy.{}.ssl: {}", listener, keys,
                                       security.error().message));

@@ -28,12 +28,14 @@ Task<void> run_in_background_if_large(RequestContext& ctx, std::function<void()>
 Task<Result<EncodedResponse>> encode_in_background(RequestContext& ctx,
                                                    std::function<Result<EncodedResponse>()> encode);
 
-// The same for a response of any type, which outlives the call and is empty after it.
-template <class Response>
-Task<Result<EncodedResponse>> encode_and_free(RequestContext& ctx, Response& response) {
-  return encode_in_background(ctx, [&ctx, &response] {
+// The same for a response of any type.  It is empty after the call, and so is each of `others`, which is a request in
+// a std::optional.
+template <class Response, class... Others>
+Task<Result<EncodedResponse>> encode_and_free(RequestContext& ctx, Response& response, Others&... others) {
+  return encode_in_background(ctx, [&ctx, &response, &others...] {
     auto encoded = encode_response(ctx, response);
     response = Response{};
+    (others.reset(), ...);
     return encoded;
   });
 }

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <optional>
+
 #include "server/request/api_table.h"
 #include "server/request/client_names.h"
 #include "server/request/encode_response.h"
@@ -27,7 +29,9 @@ struct HandlerTypes<kHandle> {
 // null, closes the connection like one that cannot be decoded.  So does one whose response would be too large.
 template <auto kHandle, typename HandlerTypes<kHandle>::Check kCheck = nullptr>
 Task<Result<EncodedResponse>> serve(RequestContext& ctx, ByteView body) {
-  typename HandlerTypes<kHandle>::Request request;
+  // The pool frees a large request, which takes milliseconds.
+  std::optional<typename HandlerTypes<kHandle>::Request> storage(std::in_place);
+  auto& request = *storage;
   wire::Reader reader(body, ctx.decoded_bytes_max());
   Result<> decoded = ok();
   wire::ReplacedTexts replaced;
@@ -37,6 +41,7 @@ Task<Result<EncodedResponse>> serve(RequestContext& ctx, ByteView body) {
     if (decoded) decoded = replace_invalid_text(request, replaced, ctx.decoded_bytes_max());
     if (decoded) decoded = reserve_results(ctx, request.table(), &request, reader.memory_taken());
     if (decoded) names.to_stored(request);
+    if (!decoded) storage.reset();
   };
   if (body.size() > kSmallBodyBytesMax) {
     co_await ctx.services().request_pool.run_paid(decode_it);
@@ -57,7 +62,7 @@ Task<Result<EncodedResponse>> serve(RequestContext& ctx, ByteView body) {
     if constexpr (requires { response.throttle_time_ms; }) response.throttle_time_ms = throttle_time_ms;
   }
   if (!is_large(ctx)) co_return encode_response(ctx, response);
-  co_return co_await encode_and_free(ctx, response);
+  co_return co_await encode_and_free(ctx, response, storage);
 }
 
 template <auto kHandle, typename HandlerTypes<kHandle>::Check kCheck = nullptr>

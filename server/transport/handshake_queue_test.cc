@@ -4,6 +4,7 @@
 #include <array>
 #include <deque>
 #include <functional>
+#include <future>
 #include <optional>
 
 #include <gtest/gtest.h>
@@ -11,6 +12,7 @@
 #include <unistd.h>
 
 #include "auth/tls/peer_testing.h"
+#include "server/runtime/pool.h"
 #include "server/transport/fake_transport_testing.h"
 #include "server/transport/tls_transport.h"
 
@@ -20,6 +22,8 @@ namespace {
 // A crowd of TLS clients that have connected to one shard, and have sent nothing yet.
 struct HandshakeQueueTest : ::testing::Test {
   static constexpr int kClients = 40;
+
+  explicit HandshakeQueueTest(std::size_t threads = 0) : pool(threads) {}
 
   struct Client {
     auth::TestPeer peer{{.version = TLS1_3_VERSION}};
@@ -53,7 +57,8 @@ struct HandshakeQueueTest : ::testing::Test {
   ManualClock clock;
   Shard shard{ShardId{0}, "test", clock};
   TlsWorkbench bench;
-  HandshakeQueue queue;
+  Pool pool;
+  HandshakeQueue queue{pool};
   std::deque<Client> clients{kClients};
   TaskGroup tasks;
 
@@ -97,6 +102,7 @@ TEST_F(HandshakeQueueTest, FinishesHandshakesBeforeItBeginsMore) {
 }
 
 TEST_F(HandshakeQueueTest, RunsOneStepPerLoopTurn) {
+  exchange(1);  // The pool returns each step in the next turn.
   for (int turn = 1; turn <= kClients; ++turn) {
     exchange(1);
     std::ranges::for_each(clients, &Client::receive);
@@ -114,7 +120,7 @@ TEST_F(HandshakeQueueTest, ServesBothTheOldestAndTheNewest) {
 TEST_F(HandshakeQueueTest, ClientsThatStopInTheMiddleDelayNobody) {
   std::for_each(clients.begin() + 1, clients.end(), std::mem_fn(&Client::respond));
   run_turns(shard);
-  for (int turn = 0; turn < 2; ++turn) {
+  for (int turn = 0; turn < 4; ++turn) {  // Two steps.
     clients.front().respond();
     shard.run_turn();
   }
@@ -154,6 +160,56 @@ TEST_F(HandshakeQueueTest, AClosedConnectionLeavesTheQueue) {
   EXPECT_EQ(closed.has_succeeded, false);
   exchange(4 * kClients);
   EXPECT_EQ(succeeded(), kClients - 1);
+}
+
+struct OneTenant final : CpuOwner {
+  std::int64_t share_weight() const override { return 1; }
+  void charge(std::chrono::nanoseconds, Instant) override {}
+};
+
+TEST_F(HandshakeQueueTest, ATenantDoesNotWaitForTheCrowdOfAnother) {
+  const auto crowd = std::make_shared<OneTenant>();
+  for (Client& client : clients) set_handshake_owner(*client.server, crowd);
+  Client& neighbour = clients[kClients / 2];
+  set_handshake_owner(*neighbour.server, std::make_shared<OneTenant>());
+  exchange(10);
+  EXPECT_EQ(neighbour.has_succeeded, true);
+  EXPECT_LE(succeeded(), 5);
+}
+
+// The only thread of the pool is busy until release().
+struct HandshakePoolTest : HandshakeQueueTest {
+  HandshakePoolTest() : HandshakeQueueTest(1) {}
+
+  Task<void> occupy_pool() {
+    co_await pool.run([this] { return is_released.get_future().wait(), true; });
+  }
+
+  void SetUp() override {
+    HandshakeQueueTest::SetUp();
+    run_on(shard, [&] { tasks.spawn("occupy", occupy_pool()); });
+    exchange(4 * kClients);
+  }
+
+  void release() {
+    is_released.set_value();
+    while (tasks.size() > 0) exchange(1);
+  }
+
+  std::promise<void> is_released;
+};
+
+TEST_F(HandshakePoolTest, NoSignatureIsMadeOnTheShard) {
+  EXPECT_EQ(begun(), 0);
+  release();
+  EXPECT_EQ(succeeded(), kClients);
+}
+
+TEST_F(HandshakePoolTest, AConnectionMayCloseDuringItsStep) {
+  for (Client& client : clients) run_on(shard, [&] { client.server->close(); });
+  release();
+  EXPECT_EQ(std::ranges::count(clients, std::optional(false), &Client::has_succeeded), kClients);
+  EXPECT_EQ(begun(), 0);
 }
 
 }  // namespace

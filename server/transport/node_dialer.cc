@@ -101,7 +101,9 @@ Task<NodeResult<std::unique_ptr<Transport>>> NodeDialer::establish(const NodeAdd
   auto transport = connecting_transport(shard_, *fd);
   Transport& socket = *transport;
   const bool has_tls = security_->tls() != nullptr;
-  if (has_tls) transport = tls_client_transport(std::move(transport), security_->tls(), address.host, buffers_->tls);
+  if (has_tls)
+    transport =
+        tls_client_transport(std::move(transport), security_->tls(), {address.host, address.port}, buffers_->tls);
   const SetupDeadline deadline(shard_, *transport, shortened(settings_.setup_timeout, settings_, kHandshakeTimeoutMin));
   attempt.transport_ = transport.get();
   Result<auth::Principal> shaken = auth::Principal{};

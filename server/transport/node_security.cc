@@ -21,6 +21,12 @@ std::shared_ptr<const NodeSecurity> NodeSecurity::unusable(std::string why) {
   return security;
 }
 
+std::shared_ptr<const NodeSecurity> NodeSecurity::with_login(std::optional<ClientLogin> login) const {
+  auto security = std::make_shared<NodeSecurity>(*this);
+  security->login_ = std::move(login);
+  return security;
+}
+
 std::shared_ptr<const auth::TlsClient> NodeSecurity::tls() const { return stores_ ? stores_->get()->client : nullptr; }
 
 }  // namespace muir::server

@@ -32,6 +32,9 @@ class NodeSecurity {
   // others do not need them.
   static std::shared_ptr<const NodeSecurity> unusable(std::string why);
 
+  // Returns one that shares the stores, and so the TLS sessions, of this one.
+  std::shared_ptr<const NodeSecurity> with_login(std::optional<ClientLogin> login) const;
+
   const std::string& problem() const { return problem_; }  // Empty: it can be used.
   std::shared_ptr<const auth::TlsClient> tls() const;      // For a connection that begins now.  Null: in plaintext.
   const std::shared_ptr<ClientStores>& stores() const { return stores_; }  // Null: in plaintext.

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "auth/tls/tls_filter.h"
-#include "server/runtime/cpu_account.h"
+#include "server/runtime/pool.h"
 #include "server/transport/client_certificates.h"
 #include "server/transport/errc.h"
 #include "server/transport/handshake_queue.h"
@@ -21,6 +21,8 @@ namespace {
 constexpr std::size_t kHandshakeReadBytes = 16 * 1024;
 constexpr std::size_t kLingerBytesMax = 64 * 1024;  // The maximum to read from a peer after a failed handshake.
 
+using Progress = auth::TlsFilter::Progress;
+
 // A handshake that has begun skips the queue for so many steps.  A client's messages may arrive one by one.
 constexpr std::uint8_t kPriorityStepsMax = 8;
 
@@ -28,7 +30,7 @@ constexpr std::uint8_t kPriorityStepsMax = 8;
 // reads them; between requests there are none.  Where it can, the kernel encrypts instead of the filter (ADR 079).
 class TlsTransport final : public Transport {
  public:
-  // `party` is what the connections of this side share, and on the client's side the server's host.
+  // `party` is what the connections of this side share, and on the client's side the server's host and port.
   template <class... Party>
   TlsTransport(std::unique_ptr<Transport> socket, TlsWorkbench& bench, Party&&... party)
       : socket_(std::move(socket)), filter_(std::forward<Party>(party)...), bench_(&bench) {}
@@ -41,13 +43,12 @@ class TlsTransport final : public Transport {
 
   Task<Result<>> read_client_hello() override {
     filter_.pause_at_client_hello();
-    handshake_time_.emplace(0);
     return shake_hands_or_reject();
   }
   void use_credentials(const std::shared_ptr<const auth::TlsCredentials>& credentials, bool is_login) override {
     filter_.use_credentials(credentials, is_login);
   }
-  std::chrono::nanoseconds handshake_time() const override { return handshake_time_.value_or(std::chrono::seconds(0)); }
+  std::chrono::nanoseconds handshake_time() const override { return handshake_time_; }
   bool has_peer_certificate() const override { return filter_.has_peer_certificate(); }
 
   Result<std::size_t> try_read(MutableByteView into) override;
@@ -76,14 +77,15 @@ class TlsTransport final : public Transport {
   std::string server_name() const override { return filter_.server_name(); }
   auth::TlsFilter& filter() { return filter_; }
   void use_queue(HandshakeQueue& queue) { queue_ = &queue; }
+  void set_owner(std::shared_ptr<const CpuOwner> owner) { owner_ = std::move(owner); }
 
  private:
   Task<Result<>> shake_hands_or_reject();
   Task<Result<>> shake_hands();
-  Result<auth::TlsFilter::Progress> continue_handshake(ByteView in);
+  Task<Result<Progress>> take_step();
+  Task<Result<Progress>> continue_handshake();
   Task<Result<>> await_more();
-  Task<void> await_turn();
-  bool is_abandoned_hello(ByteView received);
+  bool is_abandoned_hello();
   Task<void> turn_away();
   static bool is_refusal(const Error& error) {
     return error == auth::TlsErrc::handshake_failed || error == auth::TlsErrc::unknown_principal;
@@ -103,9 +105,11 @@ class TlsTransport final : public Transport {
   OwnedBytes unsent_;                       // Encrypted and not yet sent, from unsent_from_ on.
   std::size_t unsent_from_ = 0;
   std::size_t owed_ = 0;  // The number of plain bytes in unsent_ that are not yet reported to the caller as sent.
-  std::optional<std::chrono::nanoseconds> handshake_time_;  // Absent if it is not measured.
+  std::shared_ptr<const CpuOwner> owner_;      // The tenant that the client has named, during the handshake.
+  std::chrono::nanoseconds handshake_time_{};  // On the pool.
   std::uint8_t priority_steps_ = 0;
-  bool has_begun_ = false;  // The server has accepted a ClientHello.
+  bool has_begun_ = false;   // The server has responded to a ClientHello.
+  bool is_on_pool_ = false;  // Another thread uses the filter.
   bool is_closed_ = false;
   bool kernel_encrypts_ = false;
 };
@@ -144,37 +148,62 @@ Task<Result<>> TlsTransport::await_more() {
   co_return co_await socket_->wait_readable();
 }
 
-// A signature costs as much as a hundred small requests, so each step has its own loop turn.
-Task<void> TlsTransport::await_turn() {
-  if (queue_ == nullptr || is_closed_ || (has_begun_ && priority_steps_ < kPriorityStepsMax)) {
-    ++priority_steps_;
-    co_await YieldToLoop(YieldToLoop::Line::unauthenticated);
-    co_return;
-  }
-  HandshakeQueue::Place place;
-  place_ = &place;
-  co_await queue_->wait(place);
-  place_ = nullptr;
-}
-
 // A client that has given up in the queue needs no signature.  Other protocols reach the filter, which names the
 // mistake.
-bool TlsTransport::is_abandoned_hello(ByteView received) {
+bool TlsTransport::is_abandoned_hello() {
   constexpr std::byte kHandshakeRecord{22};
-  return queue_ != nullptr && !has_begun_ && received.front() == kHandshakeRecord && socket_->is_closed_by_peer();
+  if (queue_ == nullptr || has_begun_) return false;
+  return (filter_.is_paused() || unread_.front() == kHandshakeRecord) && socket_->is_closed_by_peer();
 }
 
-Result<auth::TlsFilter::Progress> TlsTransport::continue_handshake(ByteView in) {
-  if (handshake_time_) *handshake_time_ -= CpuAccount::thread_time();
-  const auto progress = filter_.handshake(in, unsent_);
-  if (handshake_time_) *handshake_time_ += CpuAccount::thread_time();
-  has_begun_ = has_begun_ || filter_.is_paused() || !unsent_.empty();
+// A signature costs as much as a hundred small requests, so a server's steps run on the pool.  Only a ClientHello that
+// names the owner is read here.
+Task<Result<Progress>> TlsTransport::continue_handshake() {
+  const OwnedBytes received = std::exchange(unread_, {});
+  ByteView in = received;
+  OwnedBytes out;
+  Result<Progress> progress = Progress::needs_more;
+  const auto step = [&] { progress = filter_.handshake(in, out); };
+  if (queue_ == nullptr || filter_.will_pause()) {
+    step();
+  } else {
+    is_on_pool_ = true;
+    handshake_time_ += co_await queue_->pool().run_for(owner_.get(), step);
+    is_on_pool_ = false;
+    if (is_closed_) co_return NetErrc::closed_by_us;
+  }
+  has_begun_ = has_begun_ || !out.empty();
+  unsent_.insert(unsent_.end(), out.begin(), out.end());
   keep(in);
-  return progress;
+  co_return progress;
+}
+
+// Waits for the turn of this handshake, and gives the filter what has arrived.
+Task<Result<Progress>> TlsTransport::take_step() {
+  std::optional<HandshakeQueue::Place> place;
+  const bool has_priority = (has_begun_ || filter_.will_pause()) && priority_steps_ < kPriorityStepsMax;
+  if (queue_ == nullptr || is_closed_ || has_priority) {
+    ++priority_steps_;
+    co_await YieldToLoop(YieldToLoop::Line::unauthenticated);
+  } else {
+    place_ = &place.emplace(*queue_, owner_.get());
+    co_await place->wait();
+    place_ = nullptr;
+  }
+  if (is_closed_) co_return NetErrc::closed_by_us;
+  if (!filter_.is_paused()) {
+    const auto received = receive(kHandshakeReadBytes);
+    if (!received && received.error() == NetErrc::would_block) co_return Progress::needs_more;
+    if (!received) co_return received.error();
+    keep(*received);
+  }
+  if (is_abandoned_hello()) co_return NetErrc::closed_by_peer;
+  co_return co_await continue_handshake();
 }
 
 Task<Result<>> TlsTransport::shake_hands_or_reject() {
   const auto done = co_await shake_hands();
+  owner_ = nullptr;
   if (!done && is_refusal(done.error())) co_await turn_away();
   co_return done;
 }
@@ -183,29 +212,21 @@ Task<Result<>> TlsTransport::shake_hands_or_reject() {
 Task<Result<>> TlsTransport::shake_hands() {
   const auto connected = co_await socket_->handshake();
   if (!connected) co_return connected.error();
-  if (filter_.is_paused()) co_await await_turn();
-  if (is_closed_) co_return NetErrc::closed_by_us;
-  const auto begun = continue_handshake(unread_);  // A client sends the first message, and a paused server responds.
-  if (!begun) co_return begun.error();
-  for (;;) {
+  Result<Progress> progress = Progress::needs_more;
+  if (filter_.is_client()) progress = co_await continue_handshake();  // A client sends the first message.
+  if (filter_.is_paused()) progress = co_await take_step();
+  while (progress && *progress == Progress::needs_more) {
     const auto more = co_await await_more();
     if (!more) co_return more.error();
-    co_await await_turn();
-    if (is_closed_) co_return NetErrc::closed_by_us;
-    const auto received = receive(kHandshakeReadBytes);
-    if (!received && received.error() == NetErrc::would_block) continue;
-    if (!received) co_return received.error();
-    if (is_abandoned_hello(*received)) co_return NetErrc::closed_by_peer;
-    const auto done = continue_handshake(*received);
-    if (!done) co_return done.error();
-    if (filter_.is_paused()) co_return ok();
-    if (*done == auth::TlsFilter::Progress::needs_more) continue;
-    const auto sent = flush();
-    if (!sent && sent.error() != NetErrc::would_block) co_return sent.error();
-    const auto key = filter_.take_send_key();
-    kernel_encrypts_ = key && sent && encrypt_in_kernel(socket_->fd(), *key);
-    co_return ok();
+    progress = co_await take_step();
+    if (progress && filter_.is_paused()) co_return ok();
   }
+  if (!progress) co_return progress.error();
+  const auto sent = flush();
+  if (!sent && sent.error() != NetErrc::would_block) co_return sent.error();
+  const auto key = filter_.take_send_key();
+  kernel_encrypts_ = key && sent && encrypt_in_kernel(socket_->fd(), *key);
+  co_return ok();
 }
 
 // Sends the alert that gives the reason for a failed handshake.  Closing a socket with unread bytes resets the
@@ -318,7 +339,7 @@ bool TlsTransport::is_closed_by_peer() {
   for (;;) {
     const auto has_plaintext = filter_.look_for_plaintext(in, unsent_);
     if (!has_plaintext) return true;
-    if (*has_plaintext == auth::TlsFilter::Progress::done) {
+    if (*has_plaintext == Progress::done) {
       keep(in);
       return false;
     }
@@ -333,7 +354,7 @@ void TlsTransport::close() {
   if (place_ != nullptr) place_->leave();
   if (kernel_encrypts_) {
     send_close_notify(socket_->fd());
-  } else if (owed_ == 0) {
+  } else if (owed_ == 0 && !is_on_pool_) {
     // The peer would take a close_notify in the middle of a response for the response's end.
     filter_.close(unsent_);
     static_cast<void>(flush());
@@ -358,15 +379,19 @@ void use_handshake_queue(Transport& transport, HandshakeQueue& queue) {
   if (auto* const tls = dynamic_cast<TlsTransport*>(&transport)) tls->use_queue(queue);
 }
 
+void set_handshake_owner(Transport& transport, std::shared_ptr<const CpuOwner> owner) {
+  if (auto* const tls = dynamic_cast<TlsTransport*>(&transport)) tls->set_owner(std::move(owner));
+}
+
 std::string client_certificate_ids(Transport& transport) {
   auto* const tls = dynamic_cast<TlsTransport*>(&transport);
   return tls != nullptr ? tls->filter().peer_certificate_ids() : std::string();
 }
 
 std::unique_ptr<Transport> tls_client_transport(std::unique_ptr<Transport> socket,
-                                                std::shared_ptr<const auth::TlsClient> client, const std::string& host,
-                                                TlsWorkbench& bench) {
-  return std::make_unique<TlsTransport>(std::move(socket), bench, std::move(client), host);
+                                                std::shared_ptr<const auth::TlsClient> client,
+                                                const PeerAddress& server, TlsWorkbench& bench) {
+  return std::make_unique<TlsTransport>(std::move(socket), bench, std::move(client), server.host, server.port);
 }
 
 }  // namespace muir::server

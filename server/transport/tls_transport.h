@@ -25,9 +25,9 @@ struct TlsWorkbench {
 std::unique_ptr<Transport> tls_transport(Shard& shard, int connected_fd,
                                          std::shared_ptr<const auth::TlsContext> context, TlsWorkbench& bench);
 
-// Returns the client's side of a TLS connection to `host` over `socket`, which may still be connecting.
+// Returns the client's side of a TLS connection to `server` over `socket`, which may still be connecting.
 std::unique_ptr<Transport> tls_client_transport(std::unique_ptr<Transport> socket,
-                                                std::shared_ptr<const auth::TlsClient> client, const std::string& host,
-                                                TlsWorkbench& bench);
+                                                std::shared_ptr<const auth::TlsClient> client,
+                                                const PeerAddress& server, TlsWorkbench& bench);
 
 }  // namespace muir::server

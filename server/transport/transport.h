@@ -38,7 +38,7 @@ class Transport {
   virtual Task<Result<>> read_client_hello() { co_return ok(); }
   virtual void use_credentials(const std::shared_ptr<const auth::TlsCredentials>& /*credentials*/, bool /*is_login*/) {}
 
-  // Returns the CPU time of a handshake that has begun with read_client_hello().
+  // Returns the CPU time of a server's handshake.
   virtual std::chrono::nanoseconds handshake_time() const { return {}; }
 
   // Returns whether the handshake has verified a certificate of the peer.
