@@ -18,6 +18,7 @@ namespace muir::storage {
 class MemoryObjects final : public ObjectStore {
  public:
   StoreResult<std::uint64_t> put(const std::string& name, const Source& source) override {
+    if (fails_puts) return StoreError{};
     OwnedBytes bytes;
     for (;;) {
       const auto piece = source();
@@ -60,6 +61,7 @@ class MemoryObjects final : public ObjectStore {
 
   std::map<std::string, OwnedBytes> objects;
   bool is_remote = false;
+  bool fails_puts = false;
   std::function<void(const std::string&)> before_read;
   std::atomic<std::size_t> bytes_read = 0;
 };

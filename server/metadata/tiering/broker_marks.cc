@@ -1,5 +1,6 @@
 #include "server/metadata/tiering/broker_marks.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "storage/stores/file_store.h"
@@ -9,6 +10,21 @@ namespace {
 
 constexpr const char* kBrokerMarkPrefix = "broker-";
 constexpr const char* kLastMarkFile = "muir-tiered-mark";
+constexpr const char* kUnconfirmedKey = "unconfirmed";
+constexpr std::ptrdiff_t kUnconfirmedMax = 64;
+
+// Returns the node's file, or no entries if it is about another store or owner.
+StateEntries load_last_mark(const std::string& folder, const TieredStore& store, const StoreClaim& claim) {
+  auto last = StateEntries::load(*storage::open_file_store(folder), kLastMarkFile);
+  if (!last || last->text("owner") != claim.name || last->text("store") != store.description) return {};
+  return std::move(*last);
+}
+
+void store_last_mark(const std::string& folder, const StateEntries& entries) {
+  const auto files = storage::open_file_store(folder);
+  std::ignore = files->remove(std::string(kLastMarkFile) + ".part");
+  std::ignore = entries.store(*files, kLastMarkFile);  // An older file only lets more copies pass.
+}
 
 }  // namespace
 
@@ -39,24 +55,34 @@ storage::StoreResult<std::optional<BrokerMark>> BrokerMarks::load(NodeId broker)
   return std::optional(BrokerMark{last_record, stored->text("incarnation")});
 }
 
+// A write that fails, or that a crash interrupts, may still take effect after a later one.  So the node notes it first.
 storage::StoreResult<> BrokerMarks::store(NodeId broker, const BrokerMark& mark,
                                           const std::string& local_folder) const {
+  const std::string offset = std::to_string(mark.last_record.offset.value);
   StateEntries entries{{"owner", claim_.name},
-                       {"offset", std::to_string(mark.last_record.offset.value)},
+                       {"offset", offset},
                        {"epoch", std::to_string(mark.last_record.epoch.value)},
                        {"incarnation", mark.incarnation}};
+  StateEntries last = load_last_mark(local_folder, store_, claim_);
+  if (last.empty()) last = {{"owner", claim_.name}, {"store", store_.description}};
+  if (std::ranges::count(last, kUnconfirmedKey, &StateEntries::value_type::first) >= kUnconfirmedMax)
+    last.erase(std::ranges::find(last, kUnconfirmedKey, &StateEntries::value_type::first));
+  last.emplace_back(kUnconfirmedKey, offset);
+  store_last_mark(local_folder, last);
   if (auto stored = entries.store(*store_.objects, name_of(broker)); !stored) return stored;
+  last.pop_back();
   entries.emplace_back("store", store_.description);
-  const auto files = storage::open_file_store(local_folder);
-  std::ignore = files->remove(std::string(kLastMarkFile) + ".part");
-  std::ignore = entries.store(*files, kLastMarkFile);  // An older file only lets more copies pass.
+  for (auto& entry : last)
+    if (entry.first == kUnconfirmedKey) entries.push_back(std::move(entry));
+  store_last_mark(local_folder, entries);
   return {};
 }
 
 bool BrokerMarks::is_outdated(const BrokerMark& stored, const std::string& local_folder) const {
-  const auto last = StateEntries::load(*storage::open_file_store(local_folder), kLastMarkFile);
-  return last && last->text("owner") == claim_.name && last->text("store") == store_.description &&
-         stored.last_record.offset.value < last->number("offset");
+  const StateEntries last = load_last_mark(local_folder, store_, claim_);
+  const std::int64_t offset = stored.last_record.offset.value;
+  const StateEntries::value_type as_unconfirmed(kUnconfirmedKey, std::to_string(offset));
+  return offset < last.number("offset") && std::ranges::count(last, as_unconfirmed) == 0;
 }
 
 storage::StoreResult<> BrokerMarks::remove_all() const {

@@ -1,6 +1,11 @@
 #include "server/metadata/tiering/broker_marks.h"
 
+#include <filesystem>
+
 #include <gtest/gtest.h>
+#include <unistd.h>
+
+#include "storage/objects/objects_testing.h"
 
 namespace muir::server {
 namespace {
@@ -27,6 +32,26 @@ TEST(BrokerMark, ContradictsALogThatLacksItsRecord) {
 
 TEST(BrokerMark, ContradictsAnotherProcessThatWasRegisteredAtItsOffset) {
   EXPECT_TRUE((BrokerMark{at_epoch(600, 3), "copy", 10}.contradicts(kStoredMark, at_epoch(601, 3))));
+}
+
+TEST(BrokerMarks, AWriteThatTakesEffectLateIsNoOlderCopy) {
+  const std::string folder = ::testing::TempDir() + "broker_marks_test." + std::to_string(::getpid());
+  std::filesystem::create_directory(folder);
+  const auto objects = std::make_shared<storage::MemoryObjects>();
+  TieredStore store;
+  store.objects = objects;
+  const BrokerMarks marks(store, {"lineage", "lineage"});
+  const auto mark_at = [](std::int64_t offset) { return BrokerMark{at_epoch(offset, 1), "first"}; };
+  for (const std::int64_t offset : {100, 200, 300, 400}) {
+    objects->fails_puts = offset == 200;
+    EXPECT_EQ(marks.store(NodeId{1}, mark_at(offset), folder).has_value(), !objects->fails_puts);
+  }
+
+  EXPECT_FALSE(marks.is_outdated(mark_at(400), folder));
+  EXPECT_FALSE(marks.is_outdated(mark_at(200), folder));
+  EXPECT_TRUE(marks.is_outdated(mark_at(300), folder));
+  EXPECT_TRUE(marks.is_outdated(mark_at(100), folder));
+  std::filesystem::remove_all(folder);
 }
 
 }  // namespace
