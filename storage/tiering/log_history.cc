@@ -115,7 +115,11 @@ bool complete_epochs(const RemoteSegments& segments, LogHistory& history) {
     const RemoteSegment* const segment = segment_before(segments, first);
     if (segment == nullptr) return has_added;
     const auto end = std::ranges::lower_bound(segment->epochs, first.start_offset, {}, &EpochEntry::start_offset);
-    if (end == segment->epochs.begin()) return has_added;
+    if (end == segment->epochs.begin()) {
+      if (epochs.empty() || end->epoch != first.epoch) return has_added;
+      epochs.front().start_offset = segment->start_offset;  // A crash has undone the deletion of its first records.
+      continue;
+    }
     if (!epochs.empty() && std::prev(end)->epoch == first.epoch) epochs.erase(epochs.begin());
     epochs.insert(epochs.begin(), segment->epochs.begin(), end);
   }
