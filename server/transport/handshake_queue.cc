@@ -7,14 +7,15 @@
 namespace muir::server {
 
 HandshakeQueue::Place::~Place() {
-  if (is_chosen_) queue_.choose_next(owner_);
+  if (!is_chosen_) return;
+  --queue_.lines_.at(owner_).chosen;
+  queue_.choose_next(owner_);
 }
 
 Task<void> HandshakeQueue::Place::wait() {
   YieldToLoop turn(YieldToLoop::Line::unauthenticated);  // It keeps the caller's CPU account.
-  const auto [line, is_new] = queue_.lines_.try_emplace(owner_);
-  line->second.waiting.push_back(*this);
-  if (is_new) queue_.choose_next(owner_);
+  queue_.lines_[owner_].waiting.push_back(*this);
+  queue_.choose_next(owner_);
   co_await has_ended_;
   co_await turn;
 }
@@ -27,10 +28,11 @@ void HandshakeQueue::Place::leave() {
 
 void HandshakeQueue::choose_next(const CpuOwner* owner) {
   Line& line = lines_.at(owner);
-  if (line.waiting.empty()) {
-    lines_.erase(owner);
+  if (line.waiting.empty() || line.chosen == chosen_max_) {
+    if (line.chosen == 0) lines_.erase(owner);
     return;
   }
+  ++line.chosen;
   Place& next = std::exchange(line.takes_newest, !line.takes_newest) ? line.waiting.back() : line.waiting.front();
   next.is_chosen_ = true;
   next.leave();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <memory>
 #include <unordered_map>
 
@@ -13,11 +14,10 @@ class CpuOwner;
 class Pool;
 class Transport;
 
-// The TLS handshakes of a shard that have not begun.  Of each tenant, and of the clients without one, only one competes
-// for the pool with those that have begun.  Otherwise the handshakes of a crowd would advance together, and all would
-// miss their deadline.
-// The oldest and the newest take turns: the oldest must not starve, but under overload it has no time left to finish.
-// Owner: its shard.
+// The TLS handshakes of a shard that have not begun.  Of each tenant, and of the clients without one, only a few
+// compete for the pool with those that have begun.  Otherwise the handshakes of a crowd would advance together, and all
+// would miss their deadline. The oldest and the newest take turns: the oldest must not starve, but under overload it
+// has no time left to finish. Owner: its shard.
 class HandshakeQueue {
  public:
   // The next handshake of the same owner is chosen when a chosen place is destroyed.  Owner: the coroutine that waits.
@@ -42,20 +42,25 @@ class HandshakeQueue {
     bool is_chosen_ = false;
   };
 
+  // On a busy machine each hop between threads takes milliseconds, so the pool needs several steps at once.
+  static constexpr std::size_t kChosenMax = 32;
+
   // `pool` runs the steps of the handshakes, and outlives them.
-  explicit HandshakeQueue(Pool& pool) : pool_(pool) {}
+  explicit HandshakeQueue(Pool& pool, std::size_t chosen_max = kChosenMax) : pool_(pool), chosen_max_(chosen_max) {}
 
   Pool& pool() const { return pool_; }
 
  private:
   struct Line {
     boost::intrusive::list<Place, boost::intrusive::constant_time_size<false>> waiting;
+    std::size_t chosen = 0;
     bool takes_newest = false;
   };
 
   void choose_next(const CpuOwner* owner);
 
   Pool& pool_;
+  const std::size_t chosen_max_;
   std::unordered_map<const CpuOwner*, Line> lines_;  // Only those of the owners that have a chosen place.
 };
 

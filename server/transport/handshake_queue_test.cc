@@ -23,7 +23,8 @@ namespace {
 struct HandshakeQueueTest : ::testing::Test {
   static constexpr int kClients = 40;
 
-  explicit HandshakeQueueTest(std::size_t threads = 0) : pool(threads) {}
+  explicit HandshakeQueueTest(std::size_t threads = 0, std::size_t chosen_max = 1)
+      : pool(threads), queue(pool, chosen_max) {}
 
   struct Client {
     auth::TestPeer peer{{.version = TLS1_3_VERSION}};
@@ -58,7 +59,7 @@ struct HandshakeQueueTest : ::testing::Test {
   Shard shard{ShardId{0}, "test", clock};
   TlsWorkbench bench;
   Pool pool;
-  HandshakeQueue queue{pool};
+  HandshakeQueue queue;
   std::deque<Client> clients{kClients};
   TaskGroup tasks;
 
@@ -179,7 +180,7 @@ TEST_F(HandshakeQueueTest, ATenantDoesNotWaitForTheCrowdOfAnother) {
 
 // The only thread of the pool is busy until release().
 struct HandshakePoolTest : HandshakeQueueTest {
-  HandshakePoolTest() : HandshakeQueueTest(1) {}
+  HandshakePoolTest() : HandshakeQueueTest(1, HandshakeQueue::kChosenMax) {}
 
   Task<void> occupy_pool() {
     co_await pool.run([this] { return is_released.get_future().wait(), true; });
@@ -203,6 +204,20 @@ TEST_F(HandshakePoolTest, NoSignatureIsMadeOnTheShard) {
   EXPECT_EQ(begun(), 0);
   release();
   EXPECT_EQ(succeeded(), kClients);
+}
+
+TEST_F(HandshakePoolTest, ThePoolGetsSeveralStepsAtOnce) {
+  std::promise<void> has_drained;
+  const auto drain = [&] { return has_drained.set_value(), true; };
+  const auto after_the_steps = [](Pool& threads, auto work) -> Task<void> { co_await threads.run(work); };
+  run_on(shard, [&] { tasks.spawn("drain", after_the_steps(pool, drain)); });
+  is_released.set_value();
+  has_drained.get_future().wait();
+
+  shard.run_turn();
+  std::ranges::for_each(clients, &Client::receive);
+  EXPECT_GE(begun(), std::ptrdiff_t{HandshakeQueue::kChosenMax});
+  while (tasks.size() > 0) exchange(1);
 }
 
 TEST_F(HandshakePoolTest, AConnectionMayCloseDuringItsStep) {
