@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <ctime>
 
 #include <openssl/core_names.h>
 #include <openssl/crypto.h>
@@ -29,7 +30,19 @@ bool set_mac(EVP_MAC_CTX* mac, std::array<unsigned char, 32>& secret) {
 
 }  // namespace
 
+// Each resumption renews its ticket, which must not outlive the client's certificate.
+SSL_TICKET_RETURN TicketKeys::judge(SSL* /*ssl*/, SSL_SESSION* session, const unsigned char* /*name*/,
+                                    std::size_t /*name_bytes*/, SSL_TICKET_STATUS status, void* keys) {
+  if (status != SSL_TICKET_SUCCESS && status != SSL_TICKET_SUCCESS_RENEW) return SSL_TICKET_RETURN_IGNORE_RENEW;
+  const X509* const certificate = ::SSL_SESSION_get0_peer(session);
+  std::time_t now = static_cast<const TicketKeys*>(keys)->clock_.wall_ms() / 1000;
+  if (certificate != nullptr && ::X509_cmp_time(::X509_get0_notAfter(certificate), &now) <= 0)
+    return SSL_TICKET_RETURN_IGNORE_RENEW;
+  return status == SSL_TICKET_SUCCESS ? SSL_TICKET_RETURN_USE : SSL_TICKET_RETURN_USE_RENEW;
+}
+
 void TicketKeys::install(SSL_CTX* context) {
+  ::SSL_CTX_set_session_ticket_cb(context, nullptr, judge, this);
   ::SSL_CTX_set_ex_data(context, index_of_keys(), this);
   ::SSL_CTX_set_tlsext_ticket_key_evp_cb(context, &TicketKeys::seal_or_open);
 }

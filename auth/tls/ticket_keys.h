@@ -33,6 +33,8 @@ class TicketKeys {
 
   static int seal_or_open(SSL* ssl, unsigned char* name, unsigned char* iv, EVP_CIPHER_CTX* cipher, EVP_MAC_CTX* mac,
                           int is_sealing);
+  static SSL_TICKET_RETURN judge(SSL* ssl, SSL_SESSION* session, const unsigned char* name, std::size_t name_bytes,
+                                 SSL_TICKET_STATUS status, void* keys);
   bool rotate();
   std::optional<Key> current();
   std::optional<Key> find(const unsigned char* name, bool& is_old);

@@ -363,6 +363,15 @@ TEST_F(TlsFilterTest, ATicketResumesWithTheSamePrincipal) {
     EXPECT_TRUE(is_resumed(context, session_with(context, version), version)) << version;
 }
 
+TEST_F(TlsFilterTest, ATicketEndsWithTheCertificateOfItsClient) {
+  TlsSettings settings = test_settings();
+  settings.client_auth = Auth::requested;
+  const Context context = make(settings);
+  clock.advance(std::chrono::days(150 * 365));  // Only tickets use this clock.
+  for (const int version : {TLS1_2_VERSION, TLS1_3_VERSION})
+    EXPECT_FALSE(is_resumed(context, session_with(context, version), version));
+}
+
 TEST_F(TlsFilterTest, ATicketIsWorthNothingAtAnotherListenerOrCertificate) {
   TlsSettings settings = test_settings();
   settings.client_auth = Auth::requested;
