@@ -55,6 +55,7 @@ struct HandshakeQueueTest : ::testing::Test {
     }
   };
 
+  auth::TlsSettings settings = auth::test_settings();
   ManualClock clock;
   Shard shard{ShardId{0}, "test", clock};
   TlsWorkbench bench;
@@ -64,7 +65,7 @@ struct HandshakeQueueTest : ::testing::Test {
   TaskGroup tasks;
 
   void SetUp() override {
-    const auto context = auth::TlsContext::create(auth::test_settings(), "SSL", clock);
+    const auto context = auth::TlsContext::create(settings, "SSL", clock);
     for (Client& client : clients) {
       std::array<int, 2> ends{};
       ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM, 0, ends.data()), 0);
@@ -161,6 +162,20 @@ TEST_F(HandshakeQueueTest, AClosedConnectionLeavesTheQueue) {
   EXPECT_EQ(closed.has_succeeded, false);
   exchange(4 * kClients);
   EXPECT_EQ(succeeded(), kClients - 1);
+}
+
+struct HandshakeRetryTest : HandshakeQueueTest {
+  HandshakeRetryTest() { settings.named_groups = {"secp521r1"}; }  // No client begins with it.
+};
+
+TEST_F(HandshakeRetryTest, ASecondClientHelloWaitsLikeTheFirst) {
+  std::ranges::for_each(clients, &Client::respond);
+  run_turns(shard);
+  std::ranges::for_each(clients, &Client::respond);
+  exchange(10);
+  EXPECT_GT(succeeded(), 0);
+  exchange(4 * kClients);
+  EXPECT_EQ(succeeded(), kClients);
 }
 
 struct OneTenant final : CpuOwner {

@@ -26,6 +26,12 @@ using Progress = auth::TlsFilter::Progress;
 // A handshake that has begun skips the queue for so many steps.  A client's messages may arrive one by one.
 constexpr std::uint8_t kPriorityStepsMax = 8;
 
+// Returns whether a server's output is a HelloRetryRequest, by the beginning of its fixed random number (RFC 8446).
+bool asks_for_another_hello(ByteView out) {
+  constexpr std::size_t kRandomAt = 11;
+  return out.size() > kRandomAt && as_text(out.subspan(kRandomAt)).starts_with("\xCF\x21\xAD\x74\xE5\x9A\x61\x11");
+}
+
 // A transport that encrypts and decrypts the bytes of another transport.  It keeps received bytes until the connection
 // reads them; between requests there are none.  Where it can, the kernel encrypts instead of the filter (ADR 079).
 class TlsTransport final : public Transport {
@@ -108,7 +114,7 @@ class TlsTransport final : public Transport {
   std::shared_ptr<const CpuOwner> owner_;      // The tenant that the client has named, during the handshake.
   std::chrono::nanoseconds handshake_time_{};  // On the pool.
   std::uint8_t priority_steps_ = 0;
-  bool has_begun_ = false;   // The server has responded to a ClientHello.
+  bool has_begun_ = false;   // The server has accepted a ClientHello.
   bool is_on_pool_ = false;  // Another thread uses the filter.
   bool is_closed_ = false;
   bool kernel_encrypts_ = false;
@@ -172,7 +178,7 @@ Task<Result<Progress>> TlsTransport::continue_handshake() {
     is_on_pool_ = false;
     if (is_closed_) co_return NetErrc::closed_by_us;
   }
-  has_begun_ = has_begun_ || !out.empty();
+  has_begun_ = has_begun_ || (!out.empty() && !asks_for_another_hello(out));
   unsent_.insert(unsent_.end(), out.begin(), out.end());
   keep(in);
   co_return progress;

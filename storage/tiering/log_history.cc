@@ -109,19 +109,21 @@ Offset uploaded_end_of(const RemoteSegments& segments, const LogHistory& history
 bool complete_epochs(const RemoteSegments& segments, LogHistory& history) {
   std::vector<EpochEntry>& epochs = history.epochs;
   const EpochEntry none{Epoch{std::numeric_limits<std::int32_t>::max()}, history.local_start};
-  for (bool has_added = false;; has_added = true) {
-    const EpochEntry first = epochs.empty() ? none : epochs.front();
+  EpochEntry first = epochs.empty() ? none : epochs.front();
+  for (bool has_added = false;;) {
     if (std::min(first.start_offset, history.local_start) <= history.log_start) return has_added;
     const RemoteSegment* const segment = segment_before(segments, first);
     if (segment == nullptr) return has_added;
     const auto end = std::ranges::lower_bound(segment->epochs, first.start_offset, {}, &EpochEntry::start_offset);
     if (end == segment->epochs.begin()) {
-      if (epochs.empty() || end->epoch != first.epoch) return has_added;
-      epochs.front().start_offset = segment->start_offset;  // A crash has undone the deletion of its first records.
+      if (end->epoch != first.epoch) return has_added;
+      first.start_offset = segment->start_offset;  // A crash has undone the deletion of its first records.
       continue;
     }
     if (!epochs.empty() && std::prev(end)->epoch == first.epoch) epochs.erase(epochs.begin());
     epochs.insert(epochs.begin(), segment->epochs.begin(), end);
+    first = epochs.front();
+    has_added = true;
   }
 }
 

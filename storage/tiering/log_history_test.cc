@@ -58,6 +58,16 @@ TEST(LogHistory, GetsEpochsBackBelowADeletionThatACrashHasUndone) {
   for (const std::int64_t offset : {0, 9, 10, 13}) EXPECT_TRUE(piece_at(segments, history, Offset{offset})) << offset;
 }
 
+TEST(LogHistory, LetsNoEpochBeginEarlierThanIsKnown) {
+  RemoteSegments segments;
+  add_segment(segments, segment_of(0, 10, {{0, 0}, {1, 8}}));
+  add_segment(segments, segment_of(10, 20, {{2, 13}}));
+  LogHistory history = history_of(0, 20, 30, {{2, 20}});
+  EXPECT_TRUE(complete_epochs(segments, history));
+  EXPECT_EQ(history.epochs, epochs_of({{0, 0}, {1, 8}, {2, 13}}));
+  for (const std::int64_t offset : {0, 9, 10, 13}) EXPECT_TRUE(piece_at(segments, history, Offset{offset})) << offset;
+}
+
 TEST(LogHistory, SearchesALongSegmentBeforeAShortOneInsideIt) {
   RemoteSegments segments;
   const Uuid outer = add_segment(segments, segment_of(0, 30));

@@ -71,6 +71,8 @@ storage::StoreResult<> BrokerMarks::store(NodeId broker, const BrokerMark& mark,
   store_last_mark(local_folder, last);
   if (auto stored = entries.store(*store_.objects, name_of(broker)); !stored) return stored;
   last.pop_back();
+  // So may the first attempt of a write that the store's client has repeated.
+  if (last.text("incarnation") == mark.incarnation) entries.emplace_back("previous", last.text("offset"));
   entries.emplace_back("store", store_.description);
   for (auto& entry : last)
     if (entry.first == kUnconfirmedKey) entries.push_back(std::move(entry));
@@ -82,7 +84,8 @@ bool BrokerMarks::is_outdated(const BrokerMark& stored, const std::string& local
   const StateEntries last = load_last_mark(local_folder, store_, claim_);
   const std::int64_t offset = stored.last_record.offset.value;
   const StateEntries::value_type as_unconfirmed(kUnconfirmedKey, std::to_string(offset));
-  return offset < last.number("offset") && std::ranges::count(last, as_unconfirmed) == 0;
+  const std::int64_t oldest = last.number(last.text("previous").empty() ? "offset" : "previous");
+  return offset < oldest && std::ranges::count(last, as_unconfirmed) == 0;
 }
 
 storage::StoreResult<> BrokerMarks::remove_all() const {

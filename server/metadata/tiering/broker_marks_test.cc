@@ -42,11 +42,12 @@ TEST(BrokerMarks, AWriteThatTakesEffectLateIsNoOlderCopy) {
   store.objects = objects;
   const BrokerMarks marks(store, {"lineage", "lineage"});
   const auto mark_at = [](std::int64_t offset) { return BrokerMark{at_epoch(offset, 1), "first"}; };
-  for (const std::int64_t offset : {100, 200, 300, 400}) {
+  for (const std::int64_t offset : {100, 200, 300, 400, 500}) {
     objects->fails_puts = offset == 200;
     EXPECT_EQ(marks.store(NodeId{1}, mark_at(offset), folder).has_value(), !objects->fails_puts);
   }
 
+  EXPECT_FALSE(marks.is_outdated(mark_at(500), folder));
   EXPECT_FALSE(marks.is_outdated(mark_at(400), folder));
   EXPECT_FALSE(marks.is_outdated(mark_at(200), folder));
   EXPECT_TRUE(marks.is_outdated(mark_at(300), folder));
