@@ -25,7 +25,7 @@ PYTHON = "/usr/bin/python3" if pathlib.Path("/usr/bin/python3").exists() else sy
 
 def declarations(folder: pathlib.Path = TESTS) -> Iterator[tuple[pathlib.Path, str]]:
     for path in sorted(folder.rglob("*")):
-        if path.suffix in ("", ".py", ".cc", ".java") and path.is_file():
+        if path.suffix in ("", ".py", ".cc", ".java") and not path.name.endswith(("~", "#")) and path.is_file():
             with open(path, encoding="utf-8-sig", errors="replace") as file:
                 yield from ((path, re.sub(r"\n\S+ +", " ", text).strip()) for text in BEGINNING.findall(file.read(TOP_BYTES)))
 
@@ -36,7 +36,11 @@ def for_ctest(path: pathlib.Path, declaration: str, build: str) -> str:
     name, tier, seconds, cpus, command = parts.groups()
     itself = [PYTHON, str(path)] if path.suffix == ".py" else [str(path)]
     places = {"broker": HARNESS / "broker", "java": HARNESS / "run-java", "root": ROOT, "build": build}
-    words = [part for word in shlex.split(command or "{}") for part in (itself if word == "{}" else [word.format(**places)])]
+    try:
+        given = shlex.split(command or "{}")
+    except ValueError as error:
+        raise SystemExit(f"{path}: cannot read the command of the test {name}: {error}") from None
+    words = [part for word in given for part in (itself if word == "{}" else [word.format(**places)])]
     environment = [f"PYTHONPATH={TESTS}:{ROOT}/wire/generator", "MUIR_PROFILE=none", f"MUIR_TEST_NAME={name}",
                    *re.findall(r"^[A-Z].*", (HARNESS / "no-cloud.env").read_text(encoding="utf-8"), re.MULTILINE)]
     slots = 2 * int(cpus) if cpus in ("1", "2") else 1

@@ -21,7 +21,7 @@ def targets_of(test: dict[str, Any], build: pathlib.Path) -> set[str]:
     if "compat" not in labels:
         return set()
     arguments = [pathlib.Path(argument.split("=", 1)[-1]) for argument in command]
-    return {"muir"} | {argument.name for argument in arguments if build in argument.parents}
+    return {"muir"} | {one.name for one in arguments if one.is_absolute() and one.parent.resolve().is_relative_to(build)}
 
 
 def main(preset: str, *selection: str) -> None:

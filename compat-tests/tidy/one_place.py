@@ -1,6 +1,7 @@
 """What has exactly one place: the mapping of our errors to Kafka's, the handler of each API key, the names in the metadata,
 and each test's tier."""
 
+import fnmatch
 import re
 
 from harness.declared_tests import BEGINNING
@@ -54,6 +55,15 @@ def check_declarations(tree):
     scripts = {path: text for path, text in tree.of_kind(".py", ".sh", ".txt") if path.parts[0] in ("compat-tests", "dev")}
     for path, text in scripts.items():
         name = re.compile(rf"\b{path.stem}\b|\*browser_test" if path.stem.endswith("browser_test") else rf"\b{path.stem}\b")
+        has_namesake = any(where.name == path.name and where != path for where in scripts)
+        in_folder = re.compile(rf"\b{path.parent.name}[/.]{path.stem}\b")
         if path.name.endswith("_test.py") and not BEGINNING.search(text) and not any(
-                name.search(other) for where, other in scripts.items() if where != path and "tidy" not in where.parts):
+                (in_folder if has_namesake and where.parent != path.parent else name).search(other)
+                for where, other in scripts.items() if where != path and "tidy" not in where.parts):
             yield f"{path}: nothing runs it; declare its test as harness/declared_tests.py describes"
+    lists = {path.parent: re.split(r"[\s()]+", text) for path, text in scripts.items() if path.name == "CMakeLists.txt"}
+    for path, _ in tree.of_kind(".cc"):
+        if path.parts[0] == "compat-tests" and path.name.endswith("_test.cc") and not any(
+                fnmatch.fnmatch(path.relative_to(folder), word)
+                for folder, words in lists.items() if folder in path.parents for word in words):
+            yield f"{path}: nothing builds it; name it in compat-tests/CMakeLists.txt"
