@@ -25,6 +25,7 @@ PLAIN_USERS = "listener.name.login.plain.sasl.jaas.config"
 OPEN_BY_DEFAULT = "allow.everyone.if.no.acl.found"
 FILE_PROVIDER = "org.apache.kafka.common.config.provider.FileConfigProvider"
 BROKEN: Settings = {"muir.proxy.routing": "dns"}
+ONE_TENANT: Settings = {"muir.tenants.listeners": "A", "muir.tenant.a.secret": "a" * 16, "muir.tenant.a.listeners": "A"}
 Changes = dict[str, str | int | None]
 
 
@@ -202,8 +203,7 @@ class TenantDeletion(ReloadCase):
         def topic(*words: str) -> str:
             return str(must_muir("topic", *words, "-b", upstream.address))
 
-        self.start(upstream.address, {"muir.tenants.listeners": "A", "muir.tenant.a.secret": "a" * 16, "muir.tenant.a.listeners": "A"},
-                   {"A": "PLAINTEXT"})
+        self.start(upstream.address, ONE_TENANT, {"A": "PLAINTEXT"})
         for name in "orders", "guarded":
             self.assertEqual(create_topic(self.connect("A"), name), 0)
         topic("create", "other")
@@ -216,6 +216,19 @@ class TenantDeletion(ReloadCase):
         self.proxy.wait_for_line(0, "Deleted tenant")
         self.assertNotIn("a__", topic("deleted"))
         self.assertIn("other", topic("deleted"))
+
+    def test_it_is_not_complete_while_the_kept_deletions_cannot_be_listed(self) -> None:
+        keeping = self.enterContext(Broker(self.folder / "hidden", "muir", {"muir.undelete.retention.ms": 3_600_000}))
+        # A proxy with an authorizer lists them only for its super users.
+        rules: Settings = {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", OPEN_BY_DEFAULT: "true"}
+        upstream = self.enterContext(Proxy(self.folder / "between", keeping.address, rules))
+        self.start(upstream.address, ONE_TENANT, {"A": "PLAINTEXT"})
+        self.assertEqual(create_topic(self.connect("A"), "orders"), 0)
+        self.reload({"muir.tenant.a.state": "deleted"})
+        self.assertIn("only its super.users", self.proxy.wait_for_line(0, "It is not complete", "Deleted tenant"))
+        upstream.reload(rules | {"super.users": "User:ANONYMOUS"})
+        self.proxy.wait_for_line(0, "Deleted tenant")
+        self.assertNotIn("a__", must_muir("topic", "deleted", "-b", keeping.address))
 
 
 class OwnCredentials(ReloadCase):
