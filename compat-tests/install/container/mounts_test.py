@@ -5,15 +5,13 @@
 import os
 import pathlib
 import subprocess
-import sys
 import tempfile
 import unittest
 
-from harness import private_machine
 from harness.container import keep_data_over_a_restart
 from install.container.families import CLUSTER_ID, Place, with_prefix
 from install.container.image_container import DATA, ImageContainer
-from install.test_libraries.local_image import LocalImage
+from install.test_libraries.local_image import LocalImage, enter_machine
 
 BITNAMI_DATA = "/bitnami/kafka/data"
 APACHE_FILE, BITNAMI_FILE = "/mnt/shared/config/server.properties", "/bitnami/kafka/config/server.properties"
@@ -195,11 +193,5 @@ class Mounts(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if os.getuid() != 0:
-        print("skipped: only root can run a container as another user")
-        sys.exit(private_machine.SKIPPED)
-    private_machine.enter()
-    os.umask(0o022)
-    subprocess.run(["mount", "-t", "tmpfs", "tmpfs", "/run"], check=True)
-    private_machine.be("localhost", ["127.0.0.1 localhost"])
+    enter_machine()
     unittest.main()

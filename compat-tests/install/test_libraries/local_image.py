@@ -1,11 +1,14 @@
 """A stand-in for the image that is ready at once: its scripts and settings, with the programs and libraries of this machine."""
 
 import json
+import os
 import pathlib
 import re
 import shutil
+import sys
 import tempfile
 
+from harness import private_machine
 from harness.broker_process import muir_program
 from harness.paths import ROOT
 from harness.test_cache import step
@@ -20,8 +23,19 @@ def last_in_dockerfile(pattern: str) -> str:
     return re.findall(pattern, DOCKERFILE, re.MULTILINE)[-1]
 
 
+def enter_machine() -> None:
+    """Gives the test a /run of its own, which it never removes."""
+    if os.getuid() != 0:
+        print("skipped: only root can run a container as another user")
+        sys.exit(private_machine.SKIPPED)
+    private_machine.enter()
+    os.umask(0o022)
+    step("mount", "-t", "tmpfs", "tmpfs", "/run")
+    private_machine.be("localhost", ["127.0.0.1 localhost"])
+
+
 class LocalImage:
-    """Has the interface of install.container.image.Image.  The test must have a /run of its own, which it never removes."""
+    """Has the interface of install.container.image.Image.  The test calls enter_machine() first."""
 
     def __init__(self) -> None:
         self.user = last_in_dockerfile(r"^USER (.*)")

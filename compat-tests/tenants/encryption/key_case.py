@@ -10,6 +10,7 @@ from harness.broker_process import Broker
 from harness.commands import try_muir
 from harness.disk.marked_records import TENANT, marked, read, write
 from harness.polling import eventually
+from harness.security.transit_server import TransitServer
 
 SETTINGS = {"muir.shards": "2", "broker.heartbeat.interval.ms": "200", "muir.tenants.usage.interval.ms": "200",
             "replica.fetch.backoff.ms": "100", "log.cleaner.backoff.ms": "100"}
@@ -48,3 +49,13 @@ class KeyTest(unittest.TestCase):
         write(self.address, topic, more, "-X", "enable.idempotence=true")
         records += more
         self.assertEqual(read(self.address, topic), records)
+
+
+class TransitTest(KeyTest):
+    server: TransitServer
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="transit-")))
+        cls.server = cls.enterClassContext(TransitServer(folder))
+        cls.server.start()

@@ -23,8 +23,7 @@ from harness.polling import eventually
 from harness.raw_connection import RawConnection
 from harness.record_batch import record_batch
 from harness.security.certificates import Authority
-from harness.security.transit_server import TransitServer
-from tenants.encryption.key_case import SETTINGS, KeyTest, admin_page
+from tenants.encryption.key_case import SETTINGS, KeyTest, TransitTest, admin_page
 
 
 def append_key(file: pathlib.Path) -> None:
@@ -122,15 +121,7 @@ class OnCluster(KeyTest):
         self.assertEqual(files_with_marks(self.folder), [])
 
 
-class WithTransit(KeyTest):
-    server: TransitServer
-
-    @classmethod
-    def setUpClass(cls) -> None:
-        folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="transit-")))
-        cls.server = cls.enterClassContext(TransitServer(folder))
-        cls.server.start()
-
+class WithTransit(TransitTest):
     def setUp(self) -> None:
         super().setUp()
         self.tenant = f"t{secrets.token_hex(4)}"

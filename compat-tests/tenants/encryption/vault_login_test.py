@@ -4,9 +4,7 @@
 
 import contextlib
 import itertools
-import pathlib
 import secrets
-import tempfile
 import time
 import unittest
 
@@ -18,22 +16,14 @@ from harness.kubernetes_api import KubernetesApi
 from harness.polling import eventually
 from harness.s3_mock import MockRequest, MockResponse, MockServer
 from harness.security.authorization_server import AuthorizationServer
-from harness.security.transit_server import INVALID_TOKEN, TransitServer, replace_text
-from tenants.encryption.key_case import SETTINGS, KeyTest, admin_page
+from harness.security.transit_server import INVALID_TOKEN, replace_text
+from tenants.encryption.key_case import SETTINGS, TransitTest, admin_page
 
 PREFIX = "muir.encryption.transit."
 LEASE = 4
 
 
-class Logins(KeyTest):
-    server: TransitServer
-
-    @classmethod
-    def setUpClass(cls) -> None:
-        folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="transit-")))
-        cls.server = cls.enterClassContext(TransitServer(folder))
-        cls.server.start()
-
+class Logins(TransitTest):
     def setUp(self) -> None:
         super().setUp()
         self.tenant = f"t{secrets.token_hex(4)}"  # Also the name of the role and of its mount.
