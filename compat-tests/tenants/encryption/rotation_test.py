@@ -7,7 +7,6 @@ import concurrent.futures
 import pathlib
 import secrets
 import subprocess
-import tempfile
 import threading
 import time
 import unittest
