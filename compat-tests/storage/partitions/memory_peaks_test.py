@@ -3,6 +3,7 @@
 """A broker's memory follows its present work: the formula, many clients that list all topics, and producers that expire."""
 
 import contextlib
+import itertools
 import pathlib
 import re
 import tempfile
@@ -42,6 +43,9 @@ class MemoryPeaks(unittest.TestCase):
     def memory(self, field: str) -> int:
         return int(re.findall(rf"{field}:\s*(\d+)", pathlib.Path(f"/proc/{self.broker.process.pid}/status").read_text())[0]) << 10
 
+    def descriptors(self) -> int:
+        return len(list(pathlib.Path(f"/proc/{self.broker.process.pid}/fd").iterdir()))
+
     def test_the_formula_of_the_manual(self) -> None:
         rows = re.findall(r"(?m)^\| `(\w+)` \|.*\| ([\d,]+) \|$", (ROOT / "docs/operate/capacity.md").read_text(encoding="utf-8"))
         sizes = {part: int(size.replace(",", "")) for part, size in rows}
@@ -54,20 +58,26 @@ class MemoryPeaks(unittest.TestCase):
             heaps.append(self.memory("RssAnon"))
             counts.update(added)
 
-        def write(weeks_ago: int, producer: int) -> None:
+        def write(weeks_ago: int, producer: int, topics: list[tuple[str, int]]) -> None:
             batch = record_batch([b"x"], round((time.time() - weeks_ago * 8 * 86400) * 1000), (producer, 0, 0))
-            many.produce(self.connection, TOPICS, lambda *_: batch)
+            many.produce(self.connection, topics, lambda *_: batch)
 
         self.assertLess(heaps[0], sizes["other"] + 1000 * (sizes["metadata"] + sizes["replicas"] + sizes["segments"]))
         for number in range(20):
             self.assertFalse(many.create(self.connection, [(f"more-{number}", 100)]))
             many.wait_until_open(self.connection, [(f"more-{number}", 100)])
         check(metadata=2000, replicas=2000, segments=2000)
-        for weeks_ago in range(5, -1, -1):
-            write(weeks_ago, -1)
+        write(5, -1, TOPICS)
+        descriptors = self.descriptors()
+        # A rolled segment keeps its indexes open until it is synced, and then only its log.  If many wait for that on a busy
+        # machine, they leave gaps that the heap cannot return.
+        for weeks_ago, topics in itertools.product(range(4, -1, -1), many.in_groups(TOPICS, 10)):
+            write(weeks_ago, -1, topics)
+            descriptors += sum(partitions for _, partitions in topics)
+            eventually("the rolled segments are synced", lambda most=descriptors + 10: self.descriptors() <= most, 120)
         check(segments=5000)
         for producer in range(PRODUCERS):
-            write(0, producer)
+            write(0, producer, TOPICS)
         check(producers=1000 * PRODUCERS)
         client = self.enterContext(contextlib.closing(Client(self.broker.address)))
         client.must("FindCoordinator", 0, key="group")
