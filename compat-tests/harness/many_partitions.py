@@ -1,5 +1,6 @@
 """Requests that name many partitions at once, for brokers that host thousands.  They are packed by hand, because they are timed."""
 
+import os
 import struct
 import time
 
@@ -18,6 +19,10 @@ FETCH_BYTES_MAX = 64 << 20
 def topics_of(partitions, a_topic):
     """[(name, partitions), ...] with so many partitions in all."""
     return [(f"many-{i:05}", a_topic) for i in range(partitions // a_topic)]
+
+
+def descriptors_of(pid: int) -> int:
+    return len(os.listdir(f"/proc/{pid}/fd"))
 
 
 def in_groups(things, size):

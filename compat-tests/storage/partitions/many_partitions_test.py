@@ -37,10 +37,6 @@ def limited(directory, descriptors):
     return str(program)
 
 
-def descriptors_of(pid):
-    return len(os.listdir(f"/proc/{pid}/fd"))
-
-
 def resident_bytes(pid):
     with open(f"/proc/{pid}/status", encoding="ascii") as lines:
         return next(int(line.split()[1]) for line in lines if line.startswith("VmRSS:")) << 10
@@ -62,7 +58,7 @@ class Story:
 
     def tell(self, what, began):
         pid = self.broker.process.pid
-        held = descriptors_of(pid)
+        held = many.descriptors_of(pid)
         print(f"{what}: {time.monotonic() - began:.2f} s, {processor_seconds(pid):.2f} s of processor in all, "
               f"{held} descriptors, {resident_bytes(pid) >> 10} KiB", flush=True)
         self.expect(held < self.descriptors, f"{held} descriptors are open, of {self.descriptors}")

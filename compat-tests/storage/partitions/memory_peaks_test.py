@@ -43,9 +43,6 @@ class MemoryPeaks(unittest.TestCase):
     def memory(self, field: str) -> int:
         return int(re.findall(rf"{field}:\s*(\d+)", pathlib.Path(f"/proc/{self.broker.process.pid}/status").read_text())[0]) << 10
 
-    def descriptors(self) -> int:
-        return len(list(pathlib.Path(f"/proc/{self.broker.process.pid}/fd").iterdir()))
-
     def test_the_formula_of_the_manual(self) -> None:
         rows = re.findall(r"(?m)^\| `(\w+)` \|.*\| ([\d,]+) \|$", (ROOT / "docs/operate/capacity.md").read_text(encoding="utf-8"))
         sizes = {part: int(size.replace(",", "")) for part, size in rows}
@@ -68,13 +65,14 @@ class MemoryPeaks(unittest.TestCase):
             many.wait_until_open(self.connection, [(f"more-{number}", 100)])
         check(metadata=2000, replicas=2000, segments=2000)
         write(5, -1, TOPICS)
-        descriptors = self.descriptors()
+        pid = self.broker.process.pid
+        descriptors = many.descriptors_of(pid)
         # A rolled segment keeps its indexes open until it is synced, and then only its log.  If many wait for that on a busy
         # machine, they leave gaps that the heap cannot return.
         for weeks_ago, topics in itertools.product(range(4, -1, -1), many.in_groups(TOPICS, 10)):
             write(weeks_ago, -1, topics)
             descriptors += sum(partitions for _, partitions in topics)
-            eventually("the rolled segments are synced", lambda most=descriptors + 10: self.descriptors() <= most, 120)
+            eventually("the rolled segments are synced", lambda most=descriptors + 10: many.descriptors_of(pid) <= most, 120)
         check(segments=5000)
         for producer in range(PRODUCERS):
             write(0, producer, TOPICS)
