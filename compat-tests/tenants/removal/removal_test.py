@@ -196,11 +196,16 @@ class Removal(unittest.TestCase):
 
     def check_revocations(self, connect: Callable[[ssl.SSLContext, ssl.SSLSession | None], Peer], revoke: Callable[[str], object]) -> None:
         """Resumed connections have sent no certificate.  Each session is used once, because a failure spoils it."""
-        def resume(tls: ssl.SSLContext) -> Peer:
+        def reconnect(tls: ssl.SSLContext) -> Peer:
             first = connect(tls, None)
             self.assert_served(first)
             again = connect(tls, first.socket.session)
             self.assert_served(again)
+            return again
+
+        def resume(tls: ssl.SSLContext) -> Peer:
+            """A reload ends all sessions, and a node may need two reloads for files that an earlier test has replaced together."""
+            again = last_result(lambda: reconnect(tls), lambda peer: peer.socket.session_reused)
             self.assertTrue(again.socket.session_reused)
             return again
 
@@ -270,7 +275,7 @@ class Removal(unittest.TestCase):
         logs = {"first": site.cluster.nodes[0].log, "proxy": site.proxy.log}
 
         def revoke(text: str) -> None:
-            """Waits for both readers of the file, because a late reload would spoil the sessions of the next round."""
+            """Waits for both readers of the file, because the next round needs the new list."""
             before = {log: log.read_text().count("Reloaded TLS") for log in logs.values()}
             replace_file(site.revoked_file, text)
             eventually("the file is read", lambda: all(log.read_text().count("Reloaded TLS") > count for log, count in before.items()))
