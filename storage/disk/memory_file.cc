@@ -22,7 +22,7 @@ ByteView MemoryFile::bytes_of(const FileSlice& slice) {
 Io<std::size_t> MemoryFile::read(std::uint64_t position, MutableByteView into) {
   const ByteView rest = bytes().subspan(std::min<std::uint64_t>(position, size_bytes_));
   const std::size_t count = std::min(rest.size(), into.size());
-  std::ranges::copy(rest.first(count), into.begin());
+  std::copy_n(rest.data(), count, into.data());  // With gcc 12, ranges::copy of a span copies byte by byte.
   return count;
 }
 

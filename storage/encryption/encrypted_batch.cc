@@ -67,7 +67,7 @@ std::uint64_t nonce_of(ByteView stored) {
 void encrypt_batch(DataKey& key, std::uint64_t nonce, ByteView place, ByteView plain, MutableByteView stored) {
   CHECK(stored.size() == plain.size() + kEncryptionTrailerBytes);
   const std::size_t readable = readable_bytes(plain);
-  std::ranges::copy(plain.first(readable), stored.begin());
+  std::copy_n(plain.data(), readable, stored.data());
   set_length(stored);
   stored[kFlagsAt] |= kCodecBits;
 

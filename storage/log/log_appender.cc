@@ -98,8 +98,8 @@ void keep_recent_copy(LogState& log, std::uint32_t position, std::span<const Byt
   for (const ByteView part : parts) size_bytes += part.size();
   if (size_bytes > RecentCopy::kBytesMax) return;
   const auto copy = RecentCopy::allocate(size_bytes);
-  auto end = copy->bytes().begin();
-  for (const ByteView part : parts) end = std::ranges::copy(part, end).out;
+  std::byte* end = copy->bytes().data();
+  for (const ByteView part : parts) end = std::copy_n(part.data(), part.size(), end);
   log.positions.recent_copy() = {active.base_offset(), position, active.size_bytes() - position, copy};
 }
 

@@ -129,7 +129,7 @@ ChunkIndex fixed_chunks(std::uint32_t chunk_bytes, std::uint32_t file_bytes, boo
 
 FileSlice slice_with(ByteView bytes) {
   const auto file = std::make_shared<MemoryFile>(bytes.size());
-  std::ranges::copy(bytes, file->bytes().begin());
+  std::copy_n(bytes.data(), bytes.size(), file->bytes().data());
   return {file, 0, bytes.size()};
 }
 
