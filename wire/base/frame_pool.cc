@@ -35,13 +35,9 @@ struct Kept {
   std::size_t bytes = 0;
 };
 
+// It has no constructor or destructor to run, so that a thread reaches its pool without a check.
 class FramePool {
  public:
-  ~FramePool() {
-    is_gone_ = true;
-    release_all();
-  }
-
   void* take(std::size_t size) {
     Kept& kept = by_size_[size];
     FreeFrame* const frame = kept.first;
@@ -52,11 +48,19 @@ class FramePool {
   }
 
   void give_back(void* memory, std::size_t size) noexcept {
-    if (++returned_count_ % kReturnsPerRelease == 0) release_all();
+    if (returns_left_ == 0) return begin_period(memory, size);
+    --returns_left_;
     Kept& kept = by_size_[size];
-    if (is_gone_ || kept.bytes >= kKeptPerSize) return ::operator delete(memory);
+    if (kept.bytes >= kKeptPerSize) return ::operator delete(memory);
     kept.bytes += (size + 1) * kStep;
     kept.first = new (memory) FreeFrame{kept.first};
+  }
+
+  // Other objects of the thread may be destroyed later.  Their frames are not kept.
+  void close() noexcept {
+    is_closed_ = true;
+    returns_left_ = 0;
+    release_all();
   }
 
   std::size_t kept_bytes() const {
@@ -66,6 +70,8 @@ class FramePool {
   }
 
  private:
+  [[gnu::noinline]] void begin_period(void* memory, std::size_t size) noexcept;
+
   void release_all() noexcept {
     for (Kept& kept : by_size_) {
       while (FreeFrame* const frame = kept.first) {
@@ -76,12 +82,24 @@ class FramePool {
     }
   }
 
-  std::size_t returned_count_ = 0;
+  std::size_t returns_left_ = 0;  // Until all frames are released.
   std::array<Kept, kSizes> by_size_;
-  bool is_gone_ = false;  // Other objects of the thread may be destroyed later, and free frames.
+  bool is_closed_ = false;
 };
 
-thread_local FramePool pool;
+constinit thread_local FramePool pool;
+
+struct PoolCloser {
+  ~PoolCloser() { pool.close(); }
+};
+
+void FramePool::begin_period(void* memory, std::size_t size) noexcept {
+  if (is_closed_) return ::operator delete(memory);
+  thread_local const PoolCloser closer;
+  release_all();
+  returns_left_ = kReturnsPerRelease;
+  give_back(memory, size);
+}
 
 }  // namespace
 

@@ -63,6 +63,22 @@ TEST(FramePool, AFrameMayBeFreedOnAnotherThread) {
   std::thread([frame] { free_frame(frame, 300); }).join();
 }
 
+TEST(FramePool, KeepsNothingWhenItsThreadEnds) {
+  struct LastUser {
+    ~LastUser() {
+      free_frame(allocate_frame(300), 300);
+      kept_bytes = kept_frame_bytes();
+    }
+    std::size_t& kept_bytes;
+  };
+  std::size_t kept_bytes = 1;
+  std::thread([&] {
+    thread_local const LastUser user{kept_bytes};
+    free_frame(allocate_frame(200), 200);
+  }).join();
+  EXPECT_EQ(kept_bytes, 0u);
+}
+
 TEST(FramePool, ReleasesSizesThatAreNoLongerUsed) {
   free_frame(allocate_frame(3000), 3000);
   for (int i = 0; i < 40'000; ++i) free_frame(allocate_frame(32), 32);
