@@ -19,21 +19,36 @@ void count_error(RequestMeasures& measures, std::int16_t code) {
   }
 }
 
-void count_errors_in(RequestMeasures& measures, const wire::StructTable& table, void* object, std::int16_t version) {
+// Objects of one structure, at equal distances.
+struct Objects {
+  std::byte* first;
+  std::size_t count = 1;
+  std::size_t distance = 0;
+};
+
+// Looks at each field once for all objects, because most fields have no error code.
+void count_errors_in(RequestMeasures& measures, const wire::StructTable& table, Objects objects, std::int16_t version) {
+  if (objects.count == 0) return;
   for (const wire::FieldTable& field : table.fields) {
     const bool is_error = field.type == wire::FieldType::int16 && field.name.ends_with("error_code");
     if ((!is_error && field.structure == nullptr) || !field.versions.contains(version)) continue;
-    void* value = static_cast<std::byte*>(object) + field.offset;
-    if (field.optional != nullptr) value = field.optional->find(value);
-    if (value == nullptr) continue;
-    if (is_error) {
-      count_error(measures, static_cast<std::int16_t>(*static_cast<wire::ErrorCode*>(value)));
-    } else if (field.array == nullptr) {
-      count_errors_in(measures, *field.structure, value, version);
-    } else {
-      auto* const elements = static_cast<std::byte*>(field.array->elements(value));
-      for (std::size_t i = 0, count = field.array->count(value); i < count; ++i)
-        count_errors_in(measures, *field.structure, elements + i * field.array->element_size, version);
+    if (!is_error && field.optional == nullptr && field.array == nullptr) {
+      const Objects members{objects.first + field.offset, objects.count, objects.distance};
+      count_errors_in(measures, *field.structure, members, version);
+      continue;
+    }
+    for (std::size_t i = 0; i < objects.count; ++i) {
+      void* value = objects.first + i * objects.distance + field.offset;
+      if (field.optional != nullptr) value = field.optional->find(value);
+      if (value == nullptr) continue;
+      if (is_error) {
+        count_error(measures, static_cast<std::int16_t>(*static_cast<wire::ErrorCode*>(value)));
+        continue;
+      }
+      Objects inner{static_cast<std::byte*>(value)};
+      if (const wire::ArrayOps* const array = field.array)
+        inner = {static_cast<std::byte*>(array->elements(value)), array->count(value), array->element_size};
+      count_errors_in(measures, *field.structure, inner, version);
     }
   }
 }
@@ -49,7 +64,7 @@ bool mostly_waits(RequestContext& ctx) {
 
 void RequestContext::count_errors(const wire::MessageTable& table, const void* response) {
   // The table has no functions for constant objects.  Nothing is written.
-  count_errors_in(*measures, *table.body, const_cast<void*>(response), api_version);
+  count_errors_in(*measures, *table.body, {static_cast<std::byte*>(const_cast<void*>(response))}, api_version);
 }
 
 void record_request(RequestContext& ctx, EncodedResponse& response) {

@@ -21,7 +21,7 @@ from harness.paths import ROOT
 from harness.polling import eventually
 from harness.proxy_process import Proxy
 from harness.raw_connection import RawConnection
-from harness.schema_client import Client
+from harness.schema_client import Client, call_once
 from harness.tenants import belongings
 from harness.tenants.hosting import Host
 from operations.monitoring import workload
@@ -184,6 +184,20 @@ class MetricsTest(unittest.TestCase):
         self.assertEqual(value("muir_request_duration_seconds_bucket", request="Produce", le="+Inf"), produces)
         self.assertGreater(self.metrics.total("muir_request_duration_seconds_sum", request="Produce"), 0)
         self.assertGreater(self.metrics.total("kafka_server_delayedfetchmetrics_expires_total", fetcherType="consumer"), 0)
+
+    def test_counts_an_error_for_each_partition_of_each_topic(self) -> None:
+        (port,) = free_ports(1)
+        broker = self.enterContext(Broker(self.enterContext(tempfile.TemporaryDirectory()), "muir", {"muir.admin.listener": str(port)}))
+        client = Client(broker.address)
+        self.addCleanup(client.close)
+        client.must("CreateTopics", topics=[belongings.topic(TOPIC, 2)])
+        client.must("ListOffsets", 4, replica_id=-1, topics=[{"name": TOPIC, "partitions": [{"partition_index": one} for one in (0, 1)]}])
+        partitions = [{"partition": index, "fetch_offset": offset} for index, offset in enumerate((0, 5, 0))]
+        with RawConnection(broker.address) as connection:
+            call_once(connection, "Fetch", 12, topics=[{"topic": name, "partitions": partitions} for name in (TOPIC, "missing")])
+        metrics = scrape(port)
+        for error, count in {"OFFSET_OUT_OF_RANGE": 1, "UNKNOWN_TOPIC_OR_PARTITION": 4}.items():
+            self.assertEqual(metrics.value(REQUESTS + "errors_total", request="Fetch", error=error), count)
 
     def test_measures_the_wait_of_requests_for_their_shard(self) -> None:
         queue, total = (self.metrics.total(REQUESTS + name, request="Produce", quantile="0.99")
