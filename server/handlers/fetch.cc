@@ -236,7 +236,8 @@ void count_fetched(RequestContext& ctx, const FetchedPartition& fetched, NodeId 
 // Builds the topics of a response.  Adjacent partitions of one topic share an entry.
 class ResponseTopics {
  public:
-  ResponseTopics(RequestContext& ctx, Response& response) : ctx_(ctx), response_(response) {}
+  ResponseTopics(RequestContext& ctx, Response& response, std::size_t partition_count)
+      : ctx_(ctx), response_(response), partition_count_(partition_count) {}
 
   // Adds a partition.  `slice_of` returns the token for its records.
   template <class SliceOf>
@@ -246,6 +247,7 @@ class ResponseTopics {
       auto& topic = response_.responses.emplace_back();
       topic.topic = ctx_.keep(target.topic.name);
       topic.topic_id = target.topic_id;
+      if (previous_ == nullptr) topic.partitions.reserve(partition_count_);  // Most responses have one topic.
     }
     previous_ = &target;
     auto& result = response_.responses.back().partitions.emplace_back();
@@ -259,6 +261,7 @@ class ResponseTopics {
  private:
   RequestContext& ctx_;
   Response& response_;
+  const std::size_t partition_count_;
   const FetchTarget* previous_ = nullptr;
 };
 
@@ -266,7 +269,7 @@ class ResponseTopics {
 // except its header.  Returns false if the client must get an empty response instead.
 Task<bool> ask_quota(RequestContext& ctx, const std::vector<const FetchedPartition*>& partitions) {
   Response response;
-  ResponseTopics topics(ctx, response);
+  ResponseTopics topics(ctx, response, partitions.size());
   for (const FetchedPartition* fetched : partitions) topics.add(*fetched, [](const auto&) { return 0u; });
   wire::Writer writer;
   const auto encoded = wire::encode(writer, ctx.api_version, response);
@@ -327,7 +330,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   Response response;
   response.error_code = to_wire(outcome.error);
   response.session_id = outcome.session_id;
-  ResponseTopics topics(ctx, response);
+  ResponseTopics topics(ctx, response, outcome.partitions.size());
   const bool is_audited = is_read_by_staff(ctx, request);
   std::string_view audited;
   for (const FetchedPartition& fetched : outcome.partitions) {

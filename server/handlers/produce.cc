@@ -160,6 +160,7 @@ Task<void> admit_all(RequestContext& ctx, Produce& produce) {
                                                                : ctx.find_topic(request_topic.topic_id);
     const StoredTopicView name = topic == nullptr ? StoredTopicView(request_topic.name) : topic->name.view();
     TopicWrites& of_topic = produce.topics.emplace_back(TopicWrites{request_topic.name, request_topic.topic_id, {}});
+    of_topic.writes.reserve(request_topic.partition_data.size());
     const ErrorCode of_whole = admit_topic(ctx, topic, name);
     for (const auto& partition : request_topic.partition_data) {
       if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
@@ -179,6 +180,7 @@ Task<void> admit_all(RequestContext& ctx, Produce& produce) {
 // Leaves out delegated writes.
 std::vector<Write*> without_error(Produce& produce) {
   std::vector<Write*> writes;
+  if (!produce.topics.empty()) writes.reserve(produce.topics.front().writes.size());
   for (TopicWrites& topic : produce.topics) {
     for (Write& write : topic.writes) {
       if (!write.is_delegated && write.error == ErrorCode::NONE) writes.push_back(&write);
@@ -419,6 +421,7 @@ Task<Response> respond(RequestContext& ctx, Produce& produce) {
     auto& response_topic = response.responses.emplace_back();
     response_topic.name = topic.name;
     response_topic.topic_id = topic.topic_id;
+    response_topic.partition_responses.reserve(topic.writes.size());
     for (Write& write : topic.writes) {
       if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
       if (write.error == ErrorCode::NOT_LEADER_OR_FOLLOWER) {

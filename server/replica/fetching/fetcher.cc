@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <boost/container/small_vector.hpp>
+
 #include "server/replica/fetching/fetch_round.h"
 #include "server/runtime/metrics/shard_metrics.h"
 
@@ -25,13 +27,17 @@ bool is_satisfied(const FetchPlan& plan, const std::vector<FetchItem>& items, bo
   return !has_readable || bytes >= min_bytes;
 }
 
-FetchItem admit(const FetchPartition& wanted, const FetchAdmission& admission) {
+// Sets all of `item`, which may have been used before.
+void admit(const FetchPartition& wanted, const FetchAdmission& admission, FetchItem& item) {
   const auto topic_id = admission(wanted.target);
-  if (topic_id) return {wanted, {*topic_id, wanted.target.partition}, {wanted.target, {}, {}}};
-  FetchItem item{wanted, {}, {wanted.target, topic_id.error(), {}}, false};
-  item.is_refused = topic_id.error() != ReplicaErrc::inconsistent_topic_id;
+  item.wanted = wanted;
+  item.key = topic_id ? PartitionKey{*topic_id, wanted.target.partition} : PartitionKey{};
+  item.answer.target = wanted.target;
+  item.answer.error = topic_id.error();
+  item.answer.read = {};
+  item.is_stale = topic_id.has_value();
+  item.is_refused = !topic_id && topic_id.error() != ReplicaErrc::inconsistent_topic_id;
   if (item.is_refused) item.answer.read.aborted_transactions.emplace();  // Empty, where a failed read has none at all.
-  return item;
 }
 
 std::uint64_t turn_of(const FetchItem& item) { return item.wanted.turn; }
@@ -39,21 +45,28 @@ std::uint64_t turn_of(const FetchItem& item) { return item.wanted.turn; }
 // Marks the items that have moved as stale, and adds those that were idle.  `items` stays ordered by turn.
 void take_moved(FetchWatches& watches, FetchContext& context, const FetchAdmission& admission,
                 std::vector<FetchItem>& items) {
-  const auto known = std::ssize(items);
+  boost::container::small_vector<const FetchPartition*, 16> woken;
   for (const FetchSlotId slot : watches.take_moved()) {
     const FetchPartition* const wanted = context.wake(slot);
     if (wanted == nullptr) continue;
-    const auto item = std::ranges::lower_bound(items.begin(), items.begin() + known, wanted->turn, {}, turn_of);
-    if (item == items.begin() + known || item->wanted.slot != slot) {
-      // An error that occurs during the wait ends it.
-      items.emplace_back(admit(*wanted, admission)).is_refused = false;
+    const auto item = std::ranges::lower_bound(items, wanted->turn, {}, turn_of);
+    if (item == items.end() || item->wanted.slot != slot) {
+      woken.push_back(wanted);
     } else if (!item->answer.error) {
       item->is_stale = true;
     }
   }
-  const auto woken = items.begin() + known;
-  std::ranges::sort(woken, items.end(), {}, turn_of);
-  if (!std::ranges::is_sorted(items, {}, turn_of)) std::ranges::inplace_merge(items, woken, {}, turn_of);
+  // Merges from the end, so that each item moves at most once.
+  std::ranges::sort(woken, {}, &FetchPartition::turn);
+  std::size_t known = items.size();
+  items.resize(known + woken.size());
+  for (; !woken.empty(); woken.pop_back()) {
+    for (; known > 0 && turn_of(items[known - 1]) > woken.back()->turn; --known)
+      items[known - 1 + woken.size()] = std::move(items[known - 1]);
+    FetchItem& item = items[known + woken.size() - 1];
+    admit(*woken.back(), admission, item);
+    item.is_refused = false;  // An error that occurs during the wait ends it.
+  }
 }
 
 // A follower cannot add a partition to a request that waits.  While producers wait for that, its requests wait briefly.
@@ -173,7 +186,7 @@ Task<FetchOutcome> Fetcher::run(FetchQuery& query, FetchAdmission& admission, To
   for (const FetchPartition& wanted : context->partitions()) {
     if (budget.is_spent(1)) co_await budget.next();
     if (query.before_admission) co_await query.before_admission(wanted.target);
-    items.push_back(admit(wanted, admission));
+    admit(wanted, admission, items.emplace_back());
   }
 
   const FetchPlan plan{.replicas = &replicas_,
