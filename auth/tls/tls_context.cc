@@ -79,8 +79,11 @@ void TlsContext::set_strength() {
   // Suites with DHE cost twenty times the processor time of those with ECDHE, so they come behind them.
   // AES-128-GCM comes first: it has ten rounds where AES-256 has fourteen.
   const std::string suites = "ECDHE+AESGCM+AES128:ALL:!COMPLEMENTOFDEFAULT:!eNULL";  // OpenSSL's default, reordered.
-  ::SSL_CTX_set_cipher_list(context,
-                            (suites + (settings_.allow_legacy_algorithms ? ":+kDHE:+kRSA" : ":!kDHE")).c_str());
+  // In TLS 1.2, OpenSSL does not apply the list of groups to DHE.
+  const auto is_for_dhe = [](const std::string& group) { return group.starts_with("ffdhe"); };
+  const bool has_dhe_group = settings_.named_groups.empty() || std::ranges::any_of(settings_.named_groups, is_for_dhe);
+  const bool allows_dhe = settings_.allow_legacy_algorithms && has_dhe_group;
+  ::SSL_CTX_set_cipher_list(context, (suites + (allows_dhe ? ":+kDHE:+kRSA" : ":!kDHE")).c_str());
   prefer_aes_128_in_tls13(context);
   KeyPtr group = make_dh_group();
   if (group && ::SSL_CTX_set0_tmp_dh_pkey(context, group.get()) == 1) static_cast<void>(group.release());

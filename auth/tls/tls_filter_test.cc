@@ -277,6 +277,19 @@ TEST_F(TlsFilterTest, OnlyTheNamedGroupsAreUsed) {
   EXPECT_THAT(refusal(settings), HasSubstr("muir.ssl.named.groups [x25519,x255] has an unknown"));
 }
 
+TEST_F(TlsFilterTest, DheNeedsOneOfItsGroupsAmongTheNamedOnes) {
+  const TestPeer::Options options{.version = TLS1_2_VERSION, .ciphers12 = "DHE-RSA-AES128-GCM-SHA256"};
+  if (!openssl_serves(options)) GTEST_SKIP() << "openssl.cnf forbids old algorithms";
+  TlsSettings settings = test_settings();
+  settings.keystore.location = test_path("two-kinds.p12");
+  for (const auto& [group, is_served] : {std::pair{"x25519", false}, {"ffdhe2048", true}}) {
+    settings.named_groups = {"secp256r1", group};
+    TestPeer peer(options);
+    TlsFilter filter(make(settings));
+    EXPECT_EQ(peer.shake_hands(filter).has_value(), is_served) << group;
+  }
+}
+
 TEST_F(TlsFilterTest, GoodbyeEndsTheConnectionInOrder) {
   TestPeer peer;
   TlsFilter filter(make());
