@@ -30,9 +30,13 @@ struct Round {
   bool is_first;
 };
 
+std::uint64_t bytes_max_of(const FetchPartition& wanted) {
+  return static_cast<std::uint64_t>(std::max(0, wanted.partition_max_bytes));
+}
+
 PartitionFetch fetch_of(const FetchPartition& wanted, std::uint64_t bytes_left, bool at_least_one_batch) {
   return {.fetch_offset = wanted.fetch_offset,
-          .bytes_max = std::min(bytes_left, static_cast<std::uint64_t>(std::max(0, wanted.partition_max_bytes))),
+          .bytes_max = std::min(bytes_left, bytes_max_of(wanted)),
           .at_least_one_batch = at_least_one_batch,
           .current_leader_epoch = wanted.current_leader_epoch,
           .last_fetched_epoch = wanted.last_fetched_epoch,
@@ -102,14 +106,15 @@ Task<void> read_there(const Round& round, std::size_t home, const Items& items) 
   });
 }
 
-// Each shard kept to the limits alone; together they may have gone beyond.  What is left out comes with a later fetch.
+// Only the first partition with records may exceed the limits, but each shard, round and remote read has had a first.
+// What is left out comes with a later fetch.
 void keep_within(std::uint64_t bytes_max, std::vector<FetchItem>& items) {
   std::uint64_t bytes_left = bytes_max;
   bool is_first = true;
   for (FetchItem& item : items) {
     storage::FileSlice& records = item.answer.read.records;
     if (records.size_bytes == 0) continue;
-    if (!is_first && records.size_bytes > bytes_left) {
+    if (!is_first && records.size_bytes > std::min(bytes_left, bytes_max_of(item.wanted))) {
       records = {};
       item.is_stale = true;  // Read again if the fetch goes on.
       continue;
@@ -140,18 +145,6 @@ Task<void> read_from_store(const FetchPlan& plan, FetchItem& item, PartitionFetc
   auto read = co_await plan.replicas->on_partition(item.key, read_at);
   item.answer.error = read.error();
   item.answer.read = read ? std::move(*read) : PartitionRead();
-}
-
-// Only the first partition with records may exceed its own limit, and a remote one may have become the first.
-void keep_within_partition_limits(std::vector<FetchItem>& items) {
-  bool is_first = true;
-  for (FetchItem& item : items) {
-    storage::FileSlice& records = item.answer.read.records;
-    if (records.size_bytes == 0 || std::exchange(is_first, false)) continue;
-    if (std::cmp_less_equal(records.size_bytes, item.wanted.partition_max_bytes)) continue;
-    records = {};
-    item.is_stale = true;
-  }
 }
 
 }  // namespace
@@ -188,14 +181,12 @@ Task<void> read_remote(const FetchPlan& plan, std::vector<FetchItem>& items) {
     if (item.awaits_store()) reads.spawn("remote read", read_from_store(plan, item, fetch));
   }
   co_await reads.close();
-  keep_within_partition_limits(items);
   keep_within(plan.bytes_max, items);
 }
 
 std::uint64_t available_bytes(const FetchPartition& wanted, const PartitionRead& read, std::uint64_t min_bytes) {
   if (read.has_later_segment) return min_bytes;
-  const auto partition_bytes_max = static_cast<std::uint64_t>(std::max(0, wanted.partition_max_bytes));
-  return std::max(read.records.size_bytes, std::min(read.readable_bytes, partition_bytes_max));
+  return std::max(read.records.size_bytes, std::min(read.readable_bytes, bytes_max_of(wanted)));
 }
 
 Task<bool> has_backlog(const FetchPlan& plan, std::vector<FetchItem>& items, std::uint64_t min_bytes) {

@@ -209,6 +209,16 @@ TEST_F(FetcherTest, TheFirstBatchIsReturnedWhateverItsSizeAndTheOthersWithinTheL
   for (std::size_t other = 1; other < 4; ++other) EXPECT_EQ(bytes(**outcome, other), 0u);
 }
 
+TEST_F(FetcherTest, OnlyTheFirstPartitionOfAllShardsExceedsItsOwnLimit) {
+  for (int partition = 0; partition < 2; ++partition) append(open_leader(partition), 1, true, 1000);
+
+  const auto outcome = begin(query({want(0, 0, 10), want(1, 0, 10)}));
+
+  ASSERT_TRUE(*outcome);
+  EXPECT_GT(bytes(**outcome, 0), 1000u);
+  EXPECT_EQ(bytes(**outcome, 1), 0u);
+}
+
 TEST_F(FetcherTest, DoesNotSearchThePartitionsAfterAFullResponse) {
   const auto operations_with = [this](int first, int count) {
     std::vector<FetchPartition> wanted;
