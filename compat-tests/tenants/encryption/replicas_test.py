@@ -9,12 +9,14 @@ import pathlib
 import tempfile
 import unittest
 
-from harness.cluster.cluster import Cluster
+from harness.cluster.cluster import Cluster, Node
 from harness.cluster.cluster_state import partitions_of
 from harness.cluster.kafka_tools import KafkaTools
 from harness.disk.marked_records import (TENANT, TOPIC, create_tenant, create_topic_on, files_with_marks, key_settings, marked, new_key,
                                          read, tenant_listener, write)
 from harness.polling import eventually
+from harness.raw_connection import RawConnection
+from harness.schema_client import call_once, errors_in
 
 SETTINGS = {"broker.heartbeat.interval.ms": "200", "replica.lag.time.max.ms": "2000", "min.insync.replicas": "1",
             "replica.fetch.backoff.ms": "100"}
@@ -50,9 +52,19 @@ class MixedCluster(unittest.TestCase):
 
 
 class Muir(MixedCluster):
+    def check_unknown_epoch(self, leader: Node) -> None:
+        """A follower that has restarted gets no records before its leader knows that it has a key source, and that is no error."""
+        with RawConnection(leader.address) as connection:
+            topic_id = call_once(connection, "Metadata", 12, topics=[{"name": TOPIC}]).topics[0].topic_id
+            response = call_once(connection, "Fetch", 15, replica_state={"replica_id": 2, "replica_epoch": 1 << 40},
+                                 topics=[{"topic_id": topic_id, "partitions": [{"partition_max_bytes": 1 << 20}]}])
+        self.assertEqual(errors_in(response), {"NOT_LEADER_OR_FOLLOWER"})
+        self.assertFalse(response.responses[0].partitions[0].records)
+
     def test_the_second_replica_takes_over_when_the_leader_loses_its_key(self) -> None:
         cluster = self.start("muir")
         records = self.replicate(cluster)
+        self.check_unknown_epoch(cluster.node(1))
         saved = self.keys[0].replace(self.folder / "saved")
         eventually("the key is dropped", lambda: "Dropped encryption key" in cluster.node(1).log.read_text())
         write(cluster.node(1).address, TOPIC, marked(range(1000, 1100)))

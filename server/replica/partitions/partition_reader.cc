@@ -268,6 +268,8 @@ Result<void> PartitionReader::check_follower(const PartitionFetch& fetch, const 
     return ReplicaErrc::not_leader_or_follower;
   if (core_.log->encryption() == nullptr) return ok();
   if (core_.host.can_encrypt && core_.host.can_encrypt(reader.follower, reader.follower_epoch)) return ok();
+  // The follower has restarted, and this broker has not read its new registration yet.
+  if (core_.host.can_encrypt && core_.host.can_encrypt(reader.follower, -1)) return ReplicaErrc::not_leader_or_follower;
   log_follower_without_keys(core_.id, reader.follower, core_.host.shard.clock().now());
   return ReplicaErrc::kafka_storage_error;
 }
