@@ -17,7 +17,14 @@ namespace {
 
 constexpr std::chrono::milliseconds kMetadataCommitTimeout{10'000};
 
+constexpr std::chrono::milliseconds kNewTopicWait{2'000}, kNewTopicPause{50};
+
 constexpr std::int64_t kCheckpointRecordsMin = 100;
+
+bool is_unknown_there(const CallError& error) {
+  using enum wire::ErrorCode;
+  return error.code == UNKNOWN_TOPIC_OR_PARTITION || error.code == NOT_LEADER_OR_FOLLOWER;
+}
 
 std::string checkpoint_name(PartitionId place) { return "muir-remote-segments-" + std::to_string(place.value); }
 
@@ -143,8 +150,17 @@ Task<bool> RemoteMetadata::catch_up(PartitionId place, Instant since, Offset end
   const Instant began = context_.now();
   InternalClient* const client = client_;
   CallResult<> read;
-  if (!table.has_tried_checkpoint) read = co_await load_checkpoint(table);
-  if (read) read = co_await table.replay.catch_up(*client, end_min, std::chrono::milliseconds{0});
+  for (;;) {
+    read = CallResult<>();
+    if (!table.has_tried_checkpoint) read = co_await load_checkpoint(table);
+    if (read) read = co_await table.replay.catch_up(*client, end_min, std::chrono::milliseconds{0});
+    // Other brokers can learn of a new topic a moment later than this one, which is no failure.
+    const bool is_first_read = !table.last_failure_ended && loaded_table(place) == nullptr;
+    if (!is_first_read || !is_unknown_there(read.error()) || context_.is_stopping ||
+        context_.now() - began > kNewTopicWait)
+      break;
+    co_await context_.pauses.sleep(kNewTopicPause);
+  }
   // The records after the table's end may have been trimmed.
   if (read.error().code == wire::ErrorCode::OFFSET_OUT_OF_RANGE)
     read = co_await table.replay.catch_up(*client, end_min, std::chrono::milliseconds{0});
