@@ -5,6 +5,8 @@
 // client of any age may send must not close its connection.
 #include "compat-tests/clients/every_version.h"
 
+#include <ctime>
+
 #include "wire/record/batch_builder.h"
 #include "wire/schema/create_topics_request.h"
 #include "wire/schema/create_topics_response.h"
@@ -41,7 +43,7 @@ TEST_F(EveryVersion, Metadata) {
 
 TEST_F(EveryVersion, ProduceThenFetch) {
   wire::BatchBuilder builder({});
-  ASSERT_TRUE(builder.append({.timestamp = 1'700'000'000'000, .value = as_bytes("hello")}));
+  ASSERT_TRUE(builder.append({.timestamp = std::time(nullptr) * 1000, .value = as_bytes("hello")}));
   const OwnedBytes batch = *builder.build();
   std::int64_t written = -1;
   for_each_version<wire::ProduceRequest>([&](std::int16_t version) {

@@ -1,4 +1,5 @@
 // The APIs of transactions at every version.  Each test has its own topic, group and transactional id.
+#include <ctime>
 #include <string>
 #include <vector>
 
@@ -78,7 +79,7 @@ struct EveryTransactionVersion : EveryVersion {
                                 .producer_epoch = transaction.epoch,
                                 .base_sequence = 0,
                                 .is_transactional = true});
-    EXPECT_TRUE(builder.append({.timestamp = 1'700'000'000'000, .value = as_bytes("hello")}));
+    EXPECT_TRUE(builder.append({.timestamp = std::time(nullptr) * 1000, .value = as_bytes("hello")}));
     const OwnedBytes batch = *builder.build();
     wire::ProduceRequest request;
     request.transactional_id = transaction.id;

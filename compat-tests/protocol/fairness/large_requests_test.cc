@@ -9,6 +9,7 @@
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
+#include <ctime>
 #include <string>
 #include <vector>
 
@@ -195,7 +196,7 @@ struct LargeRequests : ::testing::Test {
 OwnedBytes batch_of(std::size_t value_bytes) {
   const std::string value(value_bytes, 'v');
   wire::BatchBuilder builder({});
-  EXPECT_TRUE(builder.append({.timestamp = 1'700'000'000'000, .value = as_bytes(value)}));
+  EXPECT_TRUE(builder.append({.timestamp = std::time(nullptr) * 1000, .value = as_bytes(value)}));
   return *builder.build();
 }
 

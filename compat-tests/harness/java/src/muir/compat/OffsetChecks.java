@@ -47,7 +47,8 @@ final class OffsetChecks {
 
     /** Ten records a partition, a second apart, but the eighth is the youngest. */
     private String tenRecords(int partitions) throws Exception {
-        String topic = target.topic("timed", partitions, Map.of("message.timestamp.before.max.ms", Long.toString(Long.MAX_VALUE)));
+        String topic = target.topic("timed", partitions,
+            Map.of("message.timestamp.before.max.ms", Long.toString(Long.MAX_VALUE), "retention.ms", "-1"));
         try (var producer = target.producer(Map.of("batch.size", "0"))) {
             for (int partition = 0; partition < partitions; partition++) {
                 for (int i = 0; i < 10; i++) {
