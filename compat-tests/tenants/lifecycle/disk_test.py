@@ -4,6 +4,7 @@
 
 import gzip
 import struct
+import time
 import unittest
 from typing import Any
 
@@ -17,6 +18,7 @@ from harness.tenants.with_broker import WithBroker
 
 NO_REPORTS = {"muir.tenants.usage.interval.ms": "3600000"}
 BLOCK_BYTES = 4096
+IDLE_SECONDS = 5  # A producer that has written within this time is never removed.
 LARGE = record_batch([bytes(200_000)], NOW_MS)
 
 
@@ -133,9 +135,15 @@ class Logs(WithBroker):
         rejected = next(one for number in range(1000) if (one := write(number, timeout_ms=0)).error_code == "POLICY_VIOLATION")
         self.assertIn("max.state.bytes", rejected.error_message)
         self.assertEqual(append(client, record_batch([b"not idempotent"], NOW_MS)).error_code, "NONE")
-        self.assertEqual({write(number).error_code for number in range(1000, 1008)}, {"NONE"})
-        self.assertNotIn(1000, known())
-        self.assertLessEqual({granted.producer_id, *range(2000, 2008)}, known())
+        began = {}
+        for number in range(1000, 1008):
+            began[1000 + number] = time.monotonic()
+            self.assertEqual(write(number).error_code, "NONE")
+        kept = known()
+        self.assertNotIn(1000, kept)
+        # A new producer may itself become idle while the next one waits for room.
+        recent = {producer for producer, at in began.items() if time.monotonic() - at < IDLE_SECONDS}
+        self.assertLessEqual({granted.producer_id, *recent}, kept)
         self.assertEqual(write(0, sequence=1).error_code, "NONE", "a removed producer continues")
         self.assertEqual(client.must("Produce", 12, **in_transaction).responses[0].partition_responses[0].base_offset, 0)
 
