@@ -106,8 +106,8 @@ Task<void> read_there(const Round& round, std::size_t home, const Items& items) 
   });
 }
 
-// Only the first partition with records may exceed the limits, but each shard, round and remote read has had a first.
-// What is left out comes with a later fetch.
+// Removes the records that exceed a limit, except those of the first partition that has any.  Each shard, round and
+// remote read has allowed one such partition of its own.  A later fetch returns the removed records.
 void keep_within(std::uint64_t bytes_max, std::vector<FetchItem>& items) {
   std::uint64_t bytes_left = bytes_max;
   bool is_first = true;
