@@ -13,12 +13,11 @@ struct PartitionOffsets {
   LogOffsets offsets;
 };
 
-// The checkpoint remembers lost records, so that an election waits for them also after the next start.
-PartitionOffsets offsets_of(const TopicIdPartition& id, const storage::Log& log, Offset lost_end = Offset{0}) {
+PartitionOffsets offsets_of(const TopicIdPartition& id, const storage::Log& log, Offset high_watermark) {
   return {id.key,
           LogManager::dir_of(log.directory()),
           {id.topic.name, id.key.partition},
-          {log.recovery_point(), log.log_start_offset(), std::max(log.high_watermark(), lost_end)}};
+          {log.recovery_point(), log.log_start_offset(), high_watermark}};
 }
 
 // A future replica lies in another directory, under the same name in its checkpoints.
@@ -27,8 +26,9 @@ Task<std::vector<PartitionOffsets>> offsets_at_home(DuePartitions& due) {
   TurnBudget budget;
   for (const auto& partition : due.take(Shard::current()->clock().wall_ms())) {
     if (budget.is_spent(1)) co_await budget.next();
-    all.push_back(offsets_of(partition->id(), partition->log(), partition->recopier().lost_end()));
-    if (partition->mover().future()) all.push_back(offsets_of(partition->id(), partition->mover().future()->log()));
+    all.push_back(offsets_of(partition->id(), partition->log(), partition->high_watermark_to_store()));
+    if (const auto& future = partition->mover().future())
+      all.push_back(offsets_of(partition->id(), future->log(), future->log().high_watermark()));
   }
   co_return all;
 }

@@ -72,7 +72,7 @@ TEST_F(OffsetCheckpointsTest, ACleanStopWritesTheRecoveryPointsOfClosedLogs) {
 }
 
 // The partition asks for the checkpoint before its loop turn ends.
-TEST_F(OffsetCheckpointsTest, ATruncationLowersTheRecoveryPointBeforeItReturns) {
+TEST_F(OffsetCheckpointsTest, ATruncationLowersTheHighWatermarkFirstAndTheRecoveryPointBeforeItReturns) {
   const int on_first_shard = 1000 + static_cast<int>(replicas.shard_index({topic_id, PartitionId{1000}}));
   const TopicIdPartition id{{topic_id, PartitionId{on_first_shard}}, StoredTopic{"t"}};
   const storage::PartitionName truncated{"t", id.key.partition};
@@ -80,8 +80,13 @@ TEST_F(OffsetCheckpointsTest, ATruncationLowersTheRecoveryPointBeforeItReturns) 
   ShardReplicas& hosted = replicas.at_home_of(id.key);
   PartitionHost host{shard, {NodeId{1}}, brokers};
   host.moved = [&hosted](const Partition& moved) { hosted.partition_moved(moved); };
-  host.truncated = [this] { return checkpoints.write_log_offsets(); };
   auto log = storage::Log::open(disk, {"/data/" + id.to_string(), {.flush_messages = 1}, topic_id}, clock);
+  const storage::Log* opened = log->get();
+  std::vector<std::pair<Offset, Offset>> ends_and_watermarks;
+  host.truncated = [&]() -> Task<void> {
+    co_await checkpoints.write_log_offsets();
+    ends_and_watermarks.emplace_back(opened->log_end_offset(), stored(OffsetFile::high_watermarks).at(truncated));
+  };
   const auto partition = std::make_shared<Partition>(id, std::move(host), std::move(*log), 1, Offset{0});
   hosted.host(partition);
   lead(partition);
@@ -93,6 +98,7 @@ TEST_F(OffsetCheckpointsTest, ATruncationLowersTheRecoveryPointBeforeItReturns) 
   ASSERT_TRUE(run(shard, partition->follower().truncate_to(Offset{1}, Epoch{1})));
 
   EXPECT_EQ(stored(OffsetFile::recovery_points).at(truncated), Offset{1});
+  EXPECT_EQ(ends_and_watermarks, (std::vector{std::pair(Offset{3}, Offset{1}), std::pair(Offset{1}, Offset{1})}));
 }
 
 TEST_F(OffsetCheckpointsTest, AnIdleLogReturnsToTheFilesAfterAnEarlierLogOfItsNameHasLeftThem) {

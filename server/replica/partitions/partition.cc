@@ -32,6 +32,10 @@ void Partition::set_config(const storage::LogConfig& config, std::int32_t min_in
   core_.carry_out(core_.state.min_insync_replicas_changed(min_insync_replicas, core_.host.shard.clock().now()));
 }
 
+Offset Partition::high_watermark_to_store() const {
+  return std::max(core_.discards_from.value_or(core_.log->high_watermark()), core_.lost_end);
+}
+
 void Partition::log_moved() {
   if (core_.host.moved) core_.host.moved(*this);
 }

@@ -71,6 +71,9 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   std::size_t waiters() const {
     return core_.commit_waits.size() + core_.flush_waits.size() + core_.low_watermark_waits.size();
   }
+  // Returns the high watermark for the checkpoint.  It remembers lost records, so that an election waits for them also
+  // after the next start.
+  Offset high_watermark_to_store() const;
   // Tells the background work at once, and no watch, that the log or the future replica has changed (DuePartitions).
   void log_moved();
 

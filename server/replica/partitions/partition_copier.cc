@@ -33,7 +33,7 @@ Task<Result<void>> PartitionCopier::truncate_to(Offset offset, Epoch leader_epoc
   const auto turn = co_await core_.changes.turn();
   if (!leads_in(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;
   core_.awaits_epoch = true;
-  const auto truncated = co_await core_.log->truncator().truncate_to(offset);
+  const auto truncated = co_await core_.discard_from(offset, core_.log->truncator().truncate_to(offset));
   if (!truncated && storage::is_damage(truncated.error())) core_.partition.recopier().copy_again_from(offset);
   if (!truncated) co_return failures_.failed(truncated.error());
   co_await note_removal();
@@ -46,7 +46,8 @@ Task<Result<void>> PartitionCopier::restart_at(Offset offset, Epoch leader_epoch
   const auto turn = co_await core_.changes.turn();
   if (!leads_in(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;
   if (offset <= core_.log->log_end_offset()) co_return ReplicaErrc::offset_out_of_range;
-  const auto emptied = co_await core_.log->truncator().truncate_fully_and_start_at(offset);
+  const auto emptied = co_await core_.discard_from(core_.log->log_start_offset(),
+                                                   core_.log->truncator().truncate_fully_and_start_at(offset));
   if (!emptied) co_return failures_.failed(emptied.error());
   co_await note_removal();
   co_return ok();

@@ -29,6 +29,12 @@ void PartitionCore::carry_out(const storage::ReplicationEffects& effects, Move m
   moved(move);
 }
 
+Task<void> PartitionCore::lower_stored_high_watermark(Offset offset) {
+  discards_from = offset;
+  partition.log_moved();
+  if (host.truncated) co_await host.truncated();
+}
+
 Result<void> PartitionCore::check(std::optional<Epoch> current_leader_epoch, bool leader_only) const {
   if (stopped) return *stopped;
   switch (state.check_epoch(current_leader_epoch)) {

@@ -91,6 +91,16 @@ struct PartitionCore {
   void moved(Move move = Move::any);
   // Passes a new high watermark to the log and an ISR proposal to the controller, then calls moved().
   void carry_out(const storage::ReplicationEffects& effects, Move move = Move::any);
+  // Awaits `removal`, which removes the records from `offset` on.  If they are committed, it first lowers the stored
+  // high watermark, so that a crash in the middle does not look like a loss.  The caller holds the turn of `changes`.
+  template <class T>
+  Task<T> discard_from(Offset offset, Task<T> removal) {
+    if (offset < log->high_watermark()) co_await lower_stored_high_watermark(offset);
+    T result = co_await std::move(removal);
+    discards_from.reset();
+    co_return result;
+  }
+  Task<void> lower_stored_high_watermark(Offset offset);
 
   Partition& partition;
   TurnEnd& turn_end;
@@ -103,9 +113,11 @@ struct PartitionCore {
   ThrottledRoles throttled;
   std::optional<ReplicaErrc> stopped;
   Epoch became_leader_in = kNoEpoch;
-  Offset lost_end{0};         // See PartitionRecopier::lost_end().
-  bool awaits_epoch = false;  // See PartitionCopier::truncate_to().
+  Offset lost_end{0};                   // See PartitionRecopier::lost_end().
+  bool awaits_epoch = false;            // See PartitionCopier::truncate_to().
+  std::optional<Offset> discards_from;  // Set during discard_from().
 
+  storage::AppendQueue log_replacement;  // While it is taken, no move replaces `log`.  Take it before `changes`.
   storage::AppendQueue changes;  // Orders appends and changes of role, so that no epoch begins during an append.
   OffsetWaits commit_waits;
   OffsetWaits flush_waits;

@@ -186,6 +186,7 @@ Task<Result<void>> PartitionFollower::truncate_diverged(storage::EpochEnd leader
 // After a crash the high watermark is that of an old checkpoint, until the replica is in sync again.
 Task<Result<void>> PartitionFollower::give_up_from(Offset offset, Epoch leader_epoch) {
   const auto self = core_.partition.shared_from_this();
+  const auto replacement = co_await core_.log_replacement.turn();
   const auto log = core_.log;
   const bool is_back_from_crash = log->recovery().bytes_walked > 0 && !is_in_isr(core_) && !agrees_in_;
   const bool may_be_committed = is_back_from_crash || offset < log->high_watermark();
@@ -203,10 +204,10 @@ Task<Result<void>> PartitionFollower::truncate_to(Offset offset, Epoch leader_ep
   StorageWait waiting(core_.host.shard.clock().now());
   const bool stays_complete = has_all_deletions() && core_.log->high_watermark() <= offset;
   if (offset < core_.log->log_start_offset()) co_await complete_kept_log(core_.id, *core_.log, false);
-  auto truncated = co_await core_.log->truncator().truncate_to(offset);
+  auto truncated = co_await core_.discard_from(offset, core_.log->truncator().truncate_to(offset));
   if (!truncated && storage::is_damage(truncated.error())) {
     const auto cut = co_await core_.log->gaps().cut_out_damage(offset);
-    if (cut) truncated = co_await core_.log->truncator().truncate_to(offset);
+    if (cut) truncated = co_await core_.discard_from(offset, core_.log->truncator().truncate_to(offset));
   }
   has_all_deletions_ = stays_complete;
   self->recopier().restore_gaps();
@@ -223,7 +224,8 @@ Task<Result<void>> PartitionFollower::restart_at(Offset offset, Epoch leader_epo
   const auto turn = co_await core_.changes.turn();
   if (!follows_in(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;
   co_await complete_kept_log(core_.id, *core_.log, false);
-  const auto emptied = co_await core_.log->truncator().truncate_fully_and_start_at(offset);
+  const auto emptied = co_await core_.discard_from(core_.log->log_start_offset(),
+                                                   core_.log->truncator().truncate_fully_and_start_at(offset));
   if (!emptied) co_return failures_.failed(emptied.error());
   co_await note_restart();
   co_return ok();
@@ -241,7 +243,8 @@ Task<Result<void>> PartitionFollower::start_after(storage::LogPrefix prefix, Epo
   const auto turn = co_await core_.changes.turn();
   if (!follows_in(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;
   const std::uint64_t truncations = core_.log->tiering().truncations();
-  const auto started = co_await core_.log->truncator().start_after(std::move(prefix));
+  const auto started =
+      co_await core_.discard_from(core_.log->log_start_offset(), core_.log->truncator().start_after(std::move(prefix)));
   if (core_.log->tiering().truncations() != truncations) co_await note_restart();  // A failure may have emptied it.
   if (!started) co_return failures_.failed(started.error());
   co_return ok();

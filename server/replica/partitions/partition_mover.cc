@@ -16,6 +16,7 @@ void PartitionMover::set_future(FuturePtr future) {
 Task<Result<std::shared_ptr<storage::Log>>> PartitionMover::promote_future(FuturePtr future, std::uint64_t bytes_max,
                                                                            Promote promote) {
   const auto self = core_.partition.shared_from_this();
+  const auto replacement = co_await core_.log_replacement.turn();
   const auto turn = co_await core_.changes.turn();
   for (bool is_caught_up = false; !is_caught_up;) {
     if (core_.stopped || core_.future != future) co_return ReplicaErrc::move_cancelled;

@@ -116,6 +116,7 @@ struct TestBroker : TestShards {
     host.moved = [this](const Partition& moved) { replicas.at_home_of(moved.id().key).partition_moved(moved); };
     host.leave_isr = [this](const TopicIdPartition&) { ++withdrawals; };
     host.has_only_eligible_successors = [this](const PartitionKey&) { return has_eligible_leader; };
+    host.keep_remains = keep_remains;
     auto partition = std::make_shared<Partition>(id, std::move(host), std::move(*log), min_isr, Offset{0});
     replicas.at_home_of(id.key).host(partition);
     return partition;
@@ -167,6 +168,7 @@ struct TestBroker : TestShards {
   std::vector<Error> failures;
   int withdrawals = 0;  // How often a replica has asked to leave its ISR.
   bool has_eligible_leader = false;
+  decltype(PartitionHost::keep_remains) keep_remains;
   HostedReplicas replicas{{&a, &b}};
 };
 
