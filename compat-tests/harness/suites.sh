@@ -32,7 +32,7 @@ suite old-clients 'old releases of real clients, also inside a tenant and throug
   'compat-tests/clients/old/old_clients_suite.py "$@"'
 suite migration 'the replacement of a Kafka cluster under load, and the way back' 'compat-tests/operations/migration/run-long "$@"'
 suite tiered 'tiered storage beside Apache Kafka, on real stores and under faults' 'compat-tests/storage/tiering/run-long "$@"'
-suite released 'the last release beside this tree, and its upgrade in place' 'compat-tests/operations/upgrade/from_release_test.py "$@"'
+suite released 'the last two releases beside this tree, and their upgrade in place' 'compat-tests/operations/upgrade/from_release_test.py "$@"'
 suite plugins 'the built-in plug-ins, compared with their real jars' 'compat-tests/plugins/run-with-kafka "$@"'
 suite serializers 'the schema registry with the clients for JavaScript and Go' compat-tests/schemas/serializers_suite.py
 suite keycloak "OAuth and Keycloak's authorizer with a real Keycloak" 'python3 compat-tests/plugins/keycloak/real_server_test.py'

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A link that the last release has created goes on under load, and switches with that release's proxies and commands."""
+"""A link that an earlier release has created goes on under load, and switches with that release's proxies and commands."""
 
 import os
 import pathlib
@@ -9,11 +9,13 @@ from operations.links.load.client_load import ClientLoad
 from operations.links.load.switch_run import clusters, switch_unnoticed
 from operations.upgrade.released_program import released_program
 
+COMMIT = "fca230a8"  # The last release without drills.
+
 
 def main() -> None:
     new = muir_program()
     for upgraded in 3, 2:
-        os.environ["MUIR"] = str(released_program())
+        os.environ["MUIR"] = str(released_program(COMMIT))
         with clusters("muir") as linked:
             load = ClientLoad(linked)
             load.start()

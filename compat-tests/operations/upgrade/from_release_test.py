@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Nodes of the last release and of this tree in one cluster, and an upgrade in place from that release.
+"""Nodes of each of the last two releases in one cluster with nodes of this tree, and an upgrade in place from them.
 
 `./dev suites released` runs it.  released_program.py says where the old program comes from.
 """
@@ -20,16 +20,18 @@ from harness.released.released_cluster import ReleasedCluster, ReleasedNode
 from harness.released.routing_client import TRANSACTION
 from harness.tenants.belongings import LONG_MS, quota
 from operations.upgrade.installation import BUILT, SECONDS_MAX, try_upgrade
-from operations.upgrade.released_program import released_program
+from operations.upgrade.released_program import COMMITS, released_program
 from operations.upgrade.upgrade_case import is_served
 
 NEW = pathlib.Path(BUILT)
 
 
 class FromRelease(unittest.TestCase):
+    commit = COMMITS[0]
+
     def start(self, is_static: bool) -> None:
         """Starts three nodes of the release, and fills them."""
-        self.old = released_program()
+        self.old = released_program(self.commit)
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="from-release-")))
         self.cluster = self.enterContext(ReleasedCluster(folder, is_static=is_static))
         self.addCleanup(self.show_logs_after_a_failure)
@@ -140,6 +142,10 @@ class FromRelease(unittest.TestCase):
                 self.assertTrue(is_served(tenant), "the connection of the tenant was closed")
             self.work()
         self.finish()
+
+
+class FromEarlierRelease(FromRelease):
+    commit = COMMITS[1]
 
 
 if __name__ == "__main__":

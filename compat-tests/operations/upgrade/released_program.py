@@ -1,4 +1,4 @@
-"""The program of a release, by default the last: the file that $MUIR_RELEASED names, or else a build of its commit in the test cache."""
+"""The program of a release: the file that $MUIR_RELEASED names, or else a build of its commit in the test cache."""
 
 import os
 import pathlib
@@ -7,7 +7,7 @@ import shutil
 from harness.paths import ROOT
 from harness.test_cache import made_once, step
 
-COMMIT = "fca230a8"
+COMMITS = ("30b618bb", "fca230a8")  # The last two releases, whose nodes run in one cluster with those of this tree.
 BUILD_SECONDS_MAX = 4 * 3600
 
 
@@ -24,7 +24,7 @@ def build(commit: str, folder: pathlib.Path) -> None:
     shutil.rmtree(source)
 
 
-def released_program(commit: str = COMMIT) -> pathlib.Path:
+def released_program(commit: str) -> pathlib.Path:
     if given := os.environ.get("MUIR_RELEASED"):
         return pathlib.Path(given).resolve(strict=True)
     return pathlib.Path(made_once(f"muir-{commit}", [], lambda folder: build(commit, folder))) / "muir"
