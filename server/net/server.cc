@@ -82,7 +82,7 @@ NetServer::NetServer(Services& services, std::vector<Shard*> shards, Options opt
       admission_(services),
       shards_(std::move(shards)),
       options_(options),
-      pool_(options.has_threads ? shards_.size() : 0, Pool::Standing::behind_shards),
+      pool_(options.has_threads ? shards_.size() : 0, Pool::Standing::computing),
       acceptor_(options.listener_shard != nullptr ? *options.listener_shard : *shards_.front()),
       choice_(shards_, options.shard_wait_max),
       quota_(options.count, options.quota_windows, options.inter_broker_listener),

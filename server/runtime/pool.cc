@@ -1,11 +1,13 @@
 #include "server/runtime/pool.h"
 
+#include <optional>
 #include <system_error>
 
 #include <pthread.h>
 #include <sched.h>
 
 #include "server/runtime/job_queue.h"
+#include "server/runtime/preemption_timer.h"
 #include "server/runtime/scheduling.h"
 #include "wire/base/thread_count.h"
 
@@ -76,9 +78,11 @@ void Pool::add_thread() {
 }
 
 void Pool::work_until_stopped(std::size_t number) {
-  if (standing_ == Standing::behind_shards) schedule_as_batch();
+  if (standing_ == Standing::behind_shards || standing_ == Standing::computing) schedule_as_batch();
   if (standing_ == Standing::background) stand_back();
   ::pthread_setname_np(::pthread_self(), ("pool-" + std::to_string(number)).substr(0, 15).c_str());
+  std::optional<PreemptionTimer> timer;
+  if (standing_ == Standing::computing) timer.emplace();
   for (;;) {
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [this] { return stopping_ || !started_.empty(); });
@@ -86,7 +90,9 @@ void Pool::work_until_stopped(std::size_t number) {
     Work* const work = started_.front();
     started_.pop_front();
     lock.unlock();
+    if (timer) timer->start();
     work->execute();
+    if (timer) timer->stop();
     lock.lock();
     queue_->finish(work->owner);
     if (const auto next = queue_->start()) started_.push_back(*next);

@@ -30,7 +30,8 @@ class Pool {
   enum class Standing {
     beside_shards,  // The same as that of shards.
     behind_shards,  // The same share of a busy CPU, but a job interrupts no shard.  For long work that clients await.
-    background,     // Also a lower share.
+    computing,      // Also lets a shard interrupt a job soon (PreemptionTimer).  The jobs must not block.
+    background,     // Like behind_shards, with a lower share.
   };
 
   // Limits the threads that are added so that no tenant waits for the jobs of another.  They start when first needed.

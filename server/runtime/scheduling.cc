@@ -23,7 +23,7 @@ struct SchedulingAttributes {
   std::uint64_t period_ns;
 };
 
-constexpr std::uint64_t kShortSliceNs = 1'000'000;
+constexpr std::uint64_t kShortSliceNs = 300'000;
 constexpr int kNiceness = 10;  // Added to the niceness of the process.
 
 id_t this_thread() { return static_cast<id_t>(::gettid()); }

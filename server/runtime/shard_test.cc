@@ -200,6 +200,19 @@ TEST_F(ShardTest, OnlyABackgroundPoolGetsLessOfABusyCpu) {
   EXPECT_EQ(of_background.niceness, std::min(of_beside.niceness + 10, 19));
 }
 
+TEST_F(ShardTest, OnlyTheJobsOfAComputingPoolAreInterrupted) {
+  Pool behind(1, Pool::Standing::behind_shards), computing(1, Pool::Standing::computing);
+  const auto sleep_briefly = [] { return ::usleep(20'000); };
+  const auto sleep_long = [] { return ::usleep(30'000'000) == 0 ? 0 : errno; };
+  const auto run_jobs = [&]() -> Task<void> {
+    const int interrupted = co_await computing.run(sleep_long);
+    const int undisturbed = co_await behind.run(sleep_briefly);
+    EXPECT_EQ(interrupted, EINTR);
+    EXPECT_EQ(undisturbed, 0);
+  };
+  run_on_a(run_jobs());
+}
+
 Task<void> look_at_slice(std::chrono::nanoseconds& slice) {
   std::array<std::uint64_t, 7> attributes{};  // sched_getattr(2): the time slice is in the fourth word.
   EXPECT_EQ(::syscall(SYS_sched_getattr, 0, attributes.data(), sizeof attributes, 0), 0);
@@ -216,7 +229,7 @@ TEST_F(ShardTest, HasShortTimeSlicesIfTheKernelSupportsThem) {
   if (std::pair(major, minor) < std::pair(6, 12)) GTEST_SKIP() << "Linux " << system.release << " is too old";
   std::chrono::nanoseconds slice{};
   run_on_a(look_at_slice(slice));
-  EXPECT_EQ(slice, milliseconds{1});
+  EXPECT_EQ(slice, std::chrono::microseconds{300});
 }
 
 struct Paid {

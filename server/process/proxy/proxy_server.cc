@@ -72,7 +72,7 @@ ProxyServer::ProxyServer(ProxySettings settings)
       owned_shards_(make_shards(*config_)),
       shards_(pointers(owned_shards_)),
       pool_(blocking_pool_threads(*config_)),
-      request_pool_(shards_.size(), Pool::Standing::behind_shards),
+      request_pool_(shards_.size(), Pool::Standing::computing),
       login_pool_(login_pool_threads()),
       metadata_(shards_.size()),
       tenants_(shards_.size(), settings_.tenant_listeners),

@@ -55,7 +55,7 @@ SharedServer::SharedServer(BrokerConfig configuration, StorageDirectories storag
       serving_shards(followed_by(shards, listener_shard)),
       controller_shard(ShardId{static_cast<std::uint32_t>(serving_shards.size())}, "controller", clock),
       pool(blocking_pool_threads(*config)),
-      request_pool(shards.size(), Pool::Standing::behind_shards),
+      request_pool(shards.size(), Pool::Standing::computing),
       login_pool(login_pool_threads()),
       metadata(serving_shards.size()),
       publisher(controller_shard, serving_shards, metadata) {}

@@ -288,7 +288,7 @@ Task<Result<void>> aside_on_pool(Pool* pool, std::function<void()> work) {
 }  // namespace
 
 ThreadedDisk::ThreadedDisk(storage::Disk& disk, const std::vector<std::string>& log_dirs)
-    : disk_(disk), pool_(read_threads(log_dirs.size())), aside_(aside_threads(), Pool::Standing::behind_shards) {
+    : disk_(disk), pool_(read_threads(log_dirs.size())), aside_(aside_threads(), Pool::Standing::computing) {
   for (const std::string& dir : log_dirs) log_dirs_.push_back({dir + "/", std::make_unique<storage::SyncThreads>(dir)});
 }
 

@@ -113,6 +113,12 @@ int pthread_setschedparam(pthread_t id, int policy, const sched_param* parameter
   return 0;
 }
 
+// Simulated threads need no timer to take turns.
+int timer_create(clockid_t /*clock*/, sigevent* /*event*/, timer_t* /*timer*/) noexcept {
+  errno = ENOSYS;
+  return -1;
+}
+
 long sysconf(int name) noexcept {
   if (current_thread != nullptr && name == _SC_OPEN_MAX) return this_process().descriptors.limit;
   return reinterpret_cast<long (*)(int)>(::dlsym(RTLD_NEXT, "sysconf"))(name);
