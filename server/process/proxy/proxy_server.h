@@ -16,6 +16,7 @@
 #include "server/proxy/proxy_services.h"
 #include "server/proxy/tenants/tenant_keepers.h"
 #include "server/request/current_authorizer.h"
+#include "server/request/services.h"
 #include "server/request/token_credentials.h"
 #include "server/runtime/pool.h"
 #include "server/tenancy/audit/audit_log.h"
