@@ -4,6 +4,8 @@
 
 #include <unistd.h>
 
+#include "server/runtime/cpu_account.h"
+
 namespace muir::server {
 namespace {
 
@@ -11,10 +13,7 @@ constexpr int kSignal = SIGURG;  // It is ignored by default, so one that is pen
 constexpr timespec kInterval{.tv_sec = 0, .tv_nsec = 300'000};
 
 // To report the CPU time of a running thread, the kernel charges that time, and checks whether its slice is over.
-void read_cpu_time(int /*signal*/) {
-  timespec time{};
-  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
-}
+void read_cpu_time(int /*signal*/) { static_cast<void>(CpuAccount::thread_time()); }
 
 }  // namespace
 
