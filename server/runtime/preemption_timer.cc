@@ -4,16 +4,13 @@
 
 #include <unistd.h>
 
-#include "server/runtime/cpu_account.h"
+#include "server/runtime/scheduling.h"
 
 namespace muir::server {
 namespace {
 
 constexpr int kSignal = SIGURG;  // It is ignored by default, so one that is pending cannot end a new program.
 constexpr timespec kInterval{.tv_sec = 0, .tv_nsec = 300'000};
-
-// To report the CPU time of a running thread, the kernel charges that time, and checks whether its slice is over.
-void read_cpu_time(int /*signal*/) { static_cast<void>(CpuAccount::thread_time()); }
 
 }  // namespace
 
@@ -26,7 +23,7 @@ PreemptionTimer::PreemptionTimer() {
   if (::timer_create(CLOCK_MONOTONIC, &event, &timer) != 0) return;
   timer_ = timer;
   struct sigaction action{};
-  action.sa_handler = read_cpu_time;
+  action.sa_handler = [](int /*signal*/) { end_slice_if_over(); };
   action.sa_flags = SA_RESTART;
   ::sigaction(kSignal, &action, nullptr);
 }

@@ -8,6 +8,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "server/runtime/cpu_account.h"
+
 namespace muir::server {
 namespace {
 
@@ -40,6 +42,9 @@ void ask_for_short_slices() {
   attributes.runtime_ns = kShortSliceNs;
   static_cast<void>(::syscall(SYS_sched_setattr, 0, &attributes, 0));
 }
+
+// To report the CPU time of a running thread, the kernel charges that time, and checks its slice.
+void end_slice_if_over() { static_cast<void>(CpuAccount::thread_time()); }
 
 void schedule_as_batch() {
   const sched_param none{};

@@ -10,6 +10,10 @@ namespace muir::server {
 // same.  Kernels before 6.12 ignore the request.
 void ask_for_short_slices();
 
+// Makes the kernel check now whether the thread's slice is over.  It otherwise does so only at a tick or a wake-up.
+// Safe in a signal handler.
+void end_slice_if_over();
+
 // Keeps the calling thread from interrupting others when it gets work.  Its share of processor time stays the same.
 void schedule_as_batch();
 

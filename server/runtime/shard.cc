@@ -232,6 +232,8 @@ void Shard::loop() {
   while (!stopping_ || tasks_.size() > 0) {
     take_turn(std::nullopt);
     count_event(Event::loop_turns);
+    // Otherwise it would run until the next tick, and then wait just as long for a pool that shares its CPU.
+    if (std::ranges::any_of(pieces_, [](const Pieces& line) { return !line.empty(); })) end_slice_if_over();
   }
   current_ = nullptr;
 }
