@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
 set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "Debug, Release, RelWithDebInfo or MinSizeRel")
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1" CACHE STRING "What ships is optimised, and its stack traces have lines")
-project(muir VERSION 0.2.0 LANGUAGES CXX)  # The only place of this number: docs/operate/versions.md.
+project(muir VERSION 0.3.0 LANGUAGES CXX)  # The only place of this number: docs/operate/versions.md.
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
