@@ -15,7 +15,7 @@ from storage.tiering.metadata_records import outgrow, segments_of, used_partitio
 STORED_SEGMENTS = 210  # One batch of the rewrite has 200.
 
 
-class Trimming(TieredCase):
+class TrimmingCase(TieredCase):
     def setUp(self) -> None:
         super().setUp()
         self.nodes = self.start_cluster({"muir.tiered.orphan.delay.ms": "300"})
@@ -35,6 +35,8 @@ class Trimming(TieredCase):
         for one in self.nodes:
             self.assertNotIn("Failed to read the remote log metadata", one.log.read_text())
 
+
+class Trimming(TrimmingCase):
     def test_new_and_outdated_readers_find_the_stored_segments(self) -> None:
         end = self.events.fill_store(STORED_SEGMENTS + 3)
         self.events.delete_records(40)
