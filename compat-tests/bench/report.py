@@ -13,6 +13,7 @@ import pathlib
 import re
 import shutil
 import sys
+import time
 from typing import Any
 
 import real_load
@@ -48,18 +49,19 @@ def use_java(program: pathlib.Path, folder: pathlib.Path) -> None:
     os.environ["PATH"] = f"{folder}{os.pathsep}{os.environ['PATH']}"
 
 
-def machine_ticks() -> tuple[int, int]:
-    """Returns the idle time of all CPUs, and their whole time.  What a hypervisor takes is not idle."""
-    ticks = [int(word) for word in pathlib.Path("/proc/stat").read_text(encoding="ascii").split()[1:9]]
-    return ticks[3] + ticks[4], sum(ticks)
+def machine_seconds() -> tuple[float, float]:
+    """Returns the idle time of all CPUs, and their whole time.  The kernel measures idle time, but only samples busy time at
+    its tick.  A load with the same period can escape these samples, so the whole time comes from the clock."""
+    idle, waiting_for_disks = map(int, pathlib.Path("/proc/stat").read_text(encoding="ascii").split()[4:6])
+    return (idle + waiting_for_disks) / os.sysconf("SC_CLK_TCK"), time.monotonic() * (os.cpu_count() or 1)
 
 
 def run_step(cluster: real_load.SecureCluster, client: StockClient, rate: int, seconds: float) -> rules.Step:
-    records, before = max(round(rate * seconds), 1), machine_ticks()
+    records, before = max(round(rate * seconds), 1), machine_seconds()
     usage, latencies = cluster.run_load(client, records, rate)
-    idle, whole = (now - then for now, then in zip(machine_ticks(), before, strict=True))
+    idle, whole = (now - then for now, then in zip(machine_seconds(), before, strict=True))
     return {"rate": rate, "records": records, "elapsed": usage.elapsed, "cpu": usage.cpu, "compiler": usage.compiler,
-            "idle_share": idle / max(whole, 1), "latencies_us": latencies["received"]}
+            "idle_share": idle / whole, "latencies_us": latencies["received"]}
 
 
 def warm_up(cluster: real_load.SecureCluster, client: StockClient, options: argparse.Namespace, steps_max: int) -> list[rules.Step]:
