@@ -10,7 +10,7 @@ import unittest
 
 from harness.released.released_features import LINK
 from harness.released.released_standby import Owner, ReleasedStandby, Site, expect
-from operations.upgrade.released_program import released_program
+from harness.released.released_program import released_program
 
 COMMIT = "30b618bb"  # The last release whose standby copies neither protections nor usage.
 KEPT_DELETIONS = "deletions that can be undone"

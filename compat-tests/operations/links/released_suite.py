@@ -7,7 +7,7 @@ import pathlib
 from harness.broker_process import muir_program
 from operations.links.load.client_load import ClientLoad
 from operations.links.load.switch_run import clusters, switch_unnoticed
-from operations.upgrade.released_program import released_program
+from harness.released.released_program import released_program
 
 COMMIT = "fca230a8"  # The last release without drills.
 

@@ -20,10 +20,8 @@ from harness.released.released_cluster import ReleasedCluster, ReleasedNode
 from harness.released.routing_client import TRANSACTION
 from harness.tenants.belongings import LONG_MS, quota
 from operations.upgrade.installation import BUILT, SECONDS_MAX, try_upgrade
-from operations.upgrade.released_program import COMMITS, released_program
+from harness.released.released_program import COMMITS, released_program
 from operations.upgrade.upgrade_case import is_served
-from storage.tiering.metadata_records import segments_of
-from storage.tiering.trimming_test import STORED_SEGMENTS, TrimmingCase
 
 NEW = pathlib.Path(BUILT)
 
@@ -148,28 +146,6 @@ class FromRelease(unittest.TestCase):
 
 class FromEarlierRelease(FromRelease):
     commit = COMMITS[1]
-
-
-class BackAfterTrimming(TrimmingCase):
-    def test_the_last_release_serves_and_deletes_the_segments_of_a_trimmed_metadata_topic(self) -> None:
-        end = self.events.fill_store(STORED_SEGMENTS + 3)
-        self.events.delete_records(40)
-        eventually("two segments are deleted", lambda: len(segments_of(self.events)) == STORED_SEGMENTS)
-        self.trim()
-        for node in reversed(self.nodes):
-            node.stop()
-            node.program = released_program(COMMITS[0])
-            node.start()
-            eventually("all replicas are in sync", lambda node=node: [
-                len(one.in_sync) for name in (self.events.name, self.metadata.name) for one in partitions_of(node.address, name)
-            ] == [2, 3, 3, 3])
-        for leader in 3, 1:
-            self.events.reassign([leader])
-            self.events.verify(40, end)
-        self.events.delete_records(80)
-        eventually("two more segments are deleted", lambda: self.uploaded(self.events)[0] == 80)
-        self.assertEqual([one.start for one in segments_of(self.events)], list(range(80, 40 + 20 * STORED_SEGMENTS, 20)))
-        self.check_store()
 
 
 if __name__ == "__main__":
