@@ -54,6 +54,8 @@ class RenderedChart(unittest.TestCase):
             ({"resources": {"requests": {"memory": "8Gi"}, "limits": {"memory": "4Gi"}}}, "8Gi of memory, which exceeds the limit of 4Gi"),
             ({"podLabels": {"app.kubernetes.io/name": "kafka"}}, "finds its pods by"), ({"serviceAccount": {"create": False}}, "existing"),
             ({"extraVolumeMounts": [{"name": "x", "mountPath": "/var/lib/kafka/data/logs"}]}, "would hide the records"),
+            ({"extraVolumes": [{"name": "data"}]}, "own volume named data"), ({"networkPolicy": None}, "missing property 'networkPolicy'"),
+            ({"pod": {"securityContext": {"enabled": False}}}, "no `enabled`"), ({"tls": None}, "missing property 'tls'"),
             ({"settings": {"log.dirs": "/tmp"}}, "The chart sets log.dirs"),
             ({"env": [{"name": "KAFKA_NODE_ID", "value": "1"}]}, "The chart sets node.id")]
         for values, reason in cases:
@@ -101,6 +103,15 @@ class RenderedChart(unittest.TestCase):
         new_keys = ["fullnameOverride", "podLabels", "podAnnotations", "commonLabels", "commonAnnotations", "serviceAccount",
                     "extraVolumes", "extraVolumeMounts"]
         self.assertEqual(self.render(dict.fromkeys(new_keys) | {"pod": {"securityContext": None}}), self.render({}))
+
+    def test_an_empty_map_of_the_user_changes_nothing(self) -> None:
+        for affinity in {"podAntiAffinity": None}, {"podAntiAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": None}}:
+            self.assertEqual(self.render({"settings": None, "env": None, "pod": {"affinity": affinity}}), self.render({}))
+
+    def test_objects_name_their_namespace(self) -> None:
+        values = SECURE | {"racks": {"nodeLabel": "zone"}, "external": {"type": "NodePort"}}
+        for name, one in self.render(values, "--namespace=shop").items():
+            self.assertEqual(one["metadata"].get("namespace"), None if name.startswith("Cluster") else "shop", name)
 
     def test_the_usual_values_reach_their_objects(self) -> None:
         volume, mount = {"name": "keys", "secret": {"secretName": "keys"}}, {"name": "keys", "mountPath": "/etc/muir/keys"}

@@ -8,11 +8,12 @@ app.kubernetes.io/name: muir
 app.kubernetes.io/instance: {{ include "muir.name" . | quote }}
 {{- end }}
 
-{{- /* The labels and annotations of an object.  `component` and `annotations` are optional. */}}
+{{- /* The namespace, labels and annotations of an object.  `component`, `annotations` and `isOfCluster` are optional. */}}
 {{- define "muir.metadata" -}}
 {{- $labels := merge (include "muir.labels" .root | fromYaml) (.root.Values.commonLabels | default dict) }}
 {{- with .component }}{{ $_ := set $labels "app.kubernetes.io/component" . }}{{ end -}}
-labels: {{ toJson $labels }}
+{{ if not .isOfCluster }}namespace: {{ .root.Release.Namespace | quote }}
+{{ end }}labels: {{ toJson $labels }}
 annotations: {{ merge (dict "muir/chart" .root.Chart.Name) (.annotations | default dict) (.root.Values.commonAnnotations | default dict) | toJson }}
 {{- end }}
 

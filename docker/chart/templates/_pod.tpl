@@ -30,7 +30,7 @@
 {{- $selector := dict "matchLabels" (fromYaml .labels) }}
 {{- $key := "preferredDuringSchedulingIgnoredDuringExecution" }}
 {{- $own := dict "weight" 100 "podAffinityTerm" (dict "topologyKey" "kubernetes.io/hostname" "labelSelector" $selector) }}
-{{- $terms := append (dig "affinity" "podAntiAffinity" $key list $pod) $own }}
+{{- $terms := append (get (($pod.affinity).podAntiAffinity | default dict) $key | default list) $own }}
 {{- $_ := mergeOverwrite $pod (dict "affinity" (dict "podAntiAffinity" (dict $key $terms))) }}
 {{- with .root.Values.racks.nodeLabel }}
 {{- $racks := dict "topologyKey" . "maxSkew" 1 "whenUnsatisfiable" "DoNotSchedule" "labelSelector" $selector }}

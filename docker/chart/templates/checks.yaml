@@ -39,13 +39,21 @@
 {{- fail (printf "The chart finds its pods by the label %s. Remove it from podLabels and commonLabels." .) }}
 {{- end }}
 {{- end }}
+{{- if hasKey ((.Values.pod).securityContext | default dict) "enabled" }}
+{{- fail "pod.securityContext has the fields of Kubernetes, and no `enabled`. null removes a default field." }}
+{{- end }}
+{{- range .Values.extraVolumes }}
+{{- if has .name (list "data" "run" "scripts" "tls" "users") }}
+{{- fail (printf "The chart has its own volume named %s. Choose another name in extraVolumes." .name) }}
+{{- end }}
+{{- end }}
 {{- range .Values.extraVolumeMounts }}
 {{- if hasPrefix "/var/lib/kafka/data/" (print (clean .mountPath) "/") }}
 {{- fail (printf "A volume at %s would hide the records of the node. Mount it elsewhere." .mountPath) }}
 {{- end }}
 {{- end }}
 
-{{- $keys := keys .Values.settings }}
+{{- $keys := keys (.Values.settings | default dict) }}
 {{- range .Values.env }}
 {{- $keys = append $keys (.name | trimPrefix "KAFKA_" | lower | replace "_" ".") }}
 {{- end }}

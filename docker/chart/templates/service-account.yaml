@@ -15,7 +15,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: {{ $role }}
-  {{- include "muir.metadata" (dict "root" $) | nindent 2 }}
+  {{- include "muir.metadata" (dict "root" $ "isOfCluster" true) | nindent 2 }}
 rules:
   - apiGroups: [""]
     resources: [nodes]
@@ -25,7 +25,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: {{ $role }}
-  {{- include "muir.metadata" (dict "root" $) | nindent 2 }}
+  {{- include "muir.metadata" (dict "root" $ "isOfCluster" true) | nindent 2 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
