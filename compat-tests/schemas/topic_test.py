@@ -85,6 +85,7 @@ class Topic(RegistryCase):
         self.muir("cluster", "health")
         for command in ("topic", "delete", "_schemas", "--yes"), ("config", "set", "--topic", "_schemas", "cleanup.policy=delete"):
             self.assertIn("unprotect", self.muir(*command, status=1))
+        self.assertIn("cannot get more partitions", self.muir("topic", "add-partitions", "_schemas", "--total", "2", status=1))
         self.restart()
         self.assertEqual(registry.get("/schemas/ids/1/schema"), "int")
 

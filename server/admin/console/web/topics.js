@@ -14,7 +14,7 @@ const DETAILS_INTERVAL_MS = 60_000;
 const TONES = { offline: "bad", "under-replicated": "warning", "in sync": "good" };
 const stateOf = (isOffline, isUnderReplicated) => (isOffline ? "offline" : isUnderReplicated ? "under-replicated" : "in sync");
 // Kafka's protocol knows the registry's topic as an ordinary one.
-const isInternal = (topic) => topic.is_internal || topic.name === "_schemas";
+const isInternal = (topic) => topic.is_internal || /^(_schemas$|__muir_|__remote_log_metadata$)/.test(topic.name);
 const stateBadge = (state) => badge(state, TONES[state]);
 
 function createAction(view) {

@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 
 #include "server/metadata/links/link_configs.h"
+#include "server/metadata/state/internal_topics.h"
+#include "server/metadata/state/protections.h"
 #include "server/metadata/state/system_topics.h"
 
 namespace muir::server {
@@ -58,8 +60,13 @@ ApiError problem_with_system_deletion(const MetadataImage& image, const TopicIma
   return {wire::ErrorCode::POLICY_VIOLATION, fmt::format("This topic has {}, and cannot be deleted.", system->content)};
 }
 
-ApiError problem_with_system_growth(const TopicImage& topic) {
-  const SystemTopic* const system = find_guarded_topic(topic.name.name);
+ApiError problem_with_system_growth(const MetadataImage& image, const TopicImage& topic) {
+  const std::string& name = topic.name.name;
+  // The registry protects its topic.  Without that, it is an ordinary topic, as in Kafka.
+  if (name.substr(owner_prefix_of(name).size()) == kSchemasTopic && protection_of(image, name))
+    return {wire::ErrorCode::INVALID_PARTITIONS,
+            "This topic has the schemas of a registry, and cannot get more partitions."};
+  const SystemTopic* const system = find_guarded_topic(name);
   if (system == nullptr) return {};
   return {wire::ErrorCode::INVALID_PARTITIONS,
           fmt::format("This topic has {}, and cannot get more partitions.", system->content)};

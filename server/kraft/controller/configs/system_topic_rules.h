@@ -8,7 +8,7 @@ namespace muir::server {
 
 // These guard the topics of system_topics.h, and accept any change of another topic.  Pure.
 ApiError problem_with_system_deletion(const MetadataImage& image, const TopicImage& topic);
-ApiError problem_with_system_growth(const TopicImage& topic);
+ApiError problem_with_system_growth(const MetadataImage& image, const TopicImage& topic);
 ApiError problem_with_system_configs(const MetadataImage& image, const ConfigChange& change);
 
 // Returns the reassignments that give each guarded topic as many replicas as the topics that depend on it, up to three.

@@ -77,7 +77,8 @@ NewPartitions partitions_for(const DecideContext& context, const GrowingTopic& t
                              fmt::format("The topic {} currently has {} partition(s); {} would not be an increase.",
                                          topic.name, current, topic.count));
   }
-  if (auto problem = problem_with_system_growth(existing); problem.failed()) return {{}, std::move(problem)};
+  if (auto problem = problem_with_system_growth(context.image(), existing); problem.failed())
+    return {{}, std::move(problem)};
   const auto additional = topic.count - current;
   if (topic.assignments && static_cast<std::int64_t>(topic.assignments->size()) != additional) {
     return refuse_partitions(
