@@ -182,7 +182,10 @@ class Usage(unittest.TestCase):
 
     def test_options_of_kafkas_tools_get_hints(self) -> None:
         for command, hint in (("consume -t a --from-beginning", "starts at the beginning by default"),
-                              ("consume -t a --max-messages=3", "`-c COUNT`"), ("produce -t a --broker-list a:1", "`-b HOST:PORT`")):
+                              ("consume -t a --max-messages=3", "`-c COUNT`"), ("produce -t a --broker-list a:1", "`-b HOST:PORT`"),
+                              ("produce -t a --property parse.key=true", "`-K DELIMITER`"),
+                              ("topic create --topic a", "name of the topic without"),
+                              ("group describe --group a", "name of the group without")):
             self.check(command, hint, None)
 
     def test_mistakes_get_suggestions(self) -> None:

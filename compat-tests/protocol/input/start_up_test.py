@@ -95,6 +95,14 @@ class StartUp(unittest.TestCase):
     def test_a_misspelled_command_is_told_the_one_that_is_close(self) -> None:
         self.one_line_with(self.refuses([muir_program(), "borker"]), "no command `borker`", "Did you mean `muir broker`?")
 
+    @unittest.skipUnless(OURS, "a message of ours")
+    def test_a_misspelled_key_is_named_when_the_settings_do_not_load(self) -> None:
+        self.broker.format()
+        text = self.broker.file.read_text()
+        for right, wrong in ("listeners", "listners"), ("process.roles", "proces.roles"):
+            self.broker.file.write_text(f"\n{text}".replace(f"\n{right}=", f"\n{wrong}="))
+            self.one_line_with(self.refuses(self.broker_command()), f"The key {wrong} is unknown (did you mean {right}?)")
+
     @unittest.skipUnless(OURS, "an option of ours")
     def test_the_first_start_formats_if_it_may(self) -> None:
         self.broker.format()
@@ -104,6 +112,8 @@ class StartUp(unittest.TestCase):
         self.assertEqual(len(clusters), 1)
         (self.broker.data / "meta.properties").unlink()
         self.one_line_with(self.refuses(command), "meta.properties", "there is data in", str(self.broker.data))
+        again = [muir_program(), "format", "--standalone", "-t", new_cluster_id(), "-c", str(self.broker.file)]
+        self.assertIn("Restore that file", subprocess.run(again, capture_output=True, text=True, check=False).stderr)
 
     def cluster_after_run(self, command: list[str]) -> str:
         with open(self.broker.log, "ab") as log, subprocess.Popen(

@@ -17,7 +17,7 @@ constexpr std::pair<std::string_view, std::string_view> kSynonyms[] = {
     {"show", "describe"}, {"info", "describe"}, {"seek", "reset-offsets"}};
 
 struct KafkaOption {
-  std::string_view command;  // Ours.  Empty for all.
+  std::string_view command;  // Ours, with the commands below it.  Empty for all.
   std::string_view name;
   std::string_view advice;
 };
@@ -34,6 +34,8 @@ constexpr KafkaOption kKafkaOptions[] = {
     {"produce", "--reader-property", "Use `-K DELIMITER` to read keys."},
     {"produce", "--request-required-acks", "Use `-X acks=COUNT`."},
     {"produce", "--compression-codec", "Use `-z CODEC`."},
+    {"topic", "--topic", "Give the name of the topic without it."},
+    {"group", "--group", "Give the name of the group without it."},
     {"", "--broker-list", "Use `-b HOST:PORT`."},
     {"", "--consumer.config", "Use `--command-config FILE`."},
     {"", "--producer.config", "Use `--command-config FILE`."},
@@ -109,7 +111,7 @@ std::optional<std::string> usage_hint(const CommandTree& program, const std::vec
     if (!name.starts_with("--") || std::ranges::count(options, name) > 0) continue;
     const bool is_client = std::ranges::count(options, std::string_view("--command-config")) > 0;
     for (const KafkaOption& option : kKafkaOptions)
-      if (is_client && option.name == name && (option.command.empty() || option.command == command.name))
+      if (is_client && option.name == name && command.path.starts_with(fmt::format("muir {}", option.command)))
         return fmt::format("`{}` is an option of Kafka's tools.  {}", name, option.advice);
     if (const auto meant = meant_name(name, options))
       return fmt::format("There is no option `{}`.  Did you mean `{}`?", name, *meant);

@@ -4,6 +4,7 @@
 
 #include "server/config/broker_config.h"
 #include "server/kraft/quorum/format/credential_files.h"
+#include "server/kraft/quorum/format/first_format.h"
 #include "server/kraft/quorum/format/format.h"
 #include "storage/disk/posix_disk.h"
 #include "wire/base/clock.h"
@@ -27,6 +28,7 @@ int run_format(const FormatArguments& arguments) {
   const auto& users = loaded->new_cluster.add_scram;
   options.add_scram.insert(options.add_scram.end(), users.begin(), users.end());
   storage::PosixDisk disk(holds_credentials);
+  if (const auto danger = why_not_to_format(disk, loaded->config)) print_warnings({*danger});
   const CommandOutcome outcome = format_storage(disk, loaded->config, options, system_clock());
   fmt::print("{}", outcome.out);
   fmt::print(stderr, "{}", outcome.err);

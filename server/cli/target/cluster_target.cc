@@ -61,6 +61,9 @@ ClientResult<> ClusterTarget::read_settings(const ClusterOptions& options) {
   const auto keys = with_overrides({}, options.properties);
   if (!keys) return client_error("-X needs KEY=VALUE.");
   if (keys->contains("transactional.id")) return client_error("-X transactional.id: transactions are not supported.");
+  for (const char* const key : {"parse.key", "print.key", "key.separator"})
+    if (keys->contains(key))
+      return client_error(fmt::format("{} is a property of Kafka's tools. Use `-K DELIMITER` for keys.", key));
   properties_.add(*keys);
   if (options.bootstrap_servers || properties_.take(kBootstrapKey)) return {};
   for (const auto& [key, value] : properties_.keys()) {

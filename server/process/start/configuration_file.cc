@@ -7,6 +7,8 @@
 
 #include "server/config/files/config_providers.h"
 #include "server/config/files/login_config_file.h"
+#include "server/config/keys/key_suggestion.h"
+#include "server/config/keys/key_table.h"
 #include "server/config/listeners/sasl_listener.h"
 #include "server/config/protection.h"
 #include "server/process/start/start_refusals.h"
@@ -28,6 +30,17 @@ ConfigError missing_roles(const std::string& file, const ConfigMap& keys) {
         "controller.listener.names=CONTROLLER and controller.quorum.bootstrap.servers";
   return invalid_config(
       fmt::format("Missing required configuration \"process.roles\" which has no default value. {}: {}", file, what));
+}
+
+// A misspelt key is often why other settings do not fit.  The warning about it comes only after a successful load.
+ConfigError with_misspelt_keys(ConfigError error, const ConfigMap& keys) {
+  for (const auto& [name, value] : keys) {
+    if (find_broker_key(name) != nullptr || error.message.find(name + " ") != std::string::npos) continue;
+    if (const std::string suggestion = suggest_broker_key(name); !suggestion.empty())
+      error.message +=
+          fmt::format("{} The key {} is unknown{}.", error.message.ends_with('.') ? "" : ".", name, suggestion);
+  }
+  return error;
 }
 
 // Warns at the start about files with keys of a token issuer that cannot be read.  Logins read them when they need
@@ -80,11 +93,12 @@ ConfigResult<LoadedConfiguration> load_configuration(const ConfigurationSource& 
   if (!read) return read.error();
   GivenSettings& given = read->given;
   if (!given.keys.contains("process.roles"))
-    return missing_roles(source.file.value_or("The environment (KAFKA_PROCESS_ROLES)"), given.keys);
-  auto config = BrokerConfig::load(std::move(given.keys));
-  if (!config) {
-    return ConfigError{config.error().kind, read->variables.name_variables(config.error().message)};
-  }
+    return with_misspelt_keys(missing_roles(source.file.value_or("The environment (KAFKA_PROCESS_ROLES)"), given.keys),
+                              given.keys);
+  auto config = BrokerConfig::load(given.keys);
+  if (!config)
+    return with_misspelt_keys({config.error().kind, read->variables.name_variables(config.error().message)},
+                              given.keys);
   if (auto trusted = check_jvm_trust_store(*config); !trusted) return trusted.error();
   std::error_code ignored;
   const std::string& metadata = config->metadata_log_dir;

@@ -23,6 +23,9 @@ struct Findings {
   std::optional<std::string> unformatted;  // The first directory without meta.properties.
   std::optional<std::string> with_data;    // The first directory that a broker has used.
   std::optional<std::string> cluster_id;   // Of a directory that is formatted.
+  std::optional<std::string> unformatted_with_data;
+  std::optional<std::string> with_metadata_log;
+  bool is_metadata_unformatted = false;
 };
 
 // `format` writes one snapshot there, which a crash may leave under a temporary name.
@@ -57,9 +60,14 @@ Findings inspect_directories(storage::Disk& disk, const BrokerConfig& config) {
   Findings found;
   for (const std::string& directory : directories) {
     const auto properties = storage::read_meta_properties(disk, directory).run_inline();
-    if (properties && !*properties && !found.unformatted) found.unformatted = directory;
+    const bool is_unformatted = properties && !*properties, is_used = has_data(disk, directory);
+    if (is_unformatted && !found.unformatted) found.unformatted = directory;
+    if (is_unformatted && is_used) found.unformatted_with_data = directory;
+    if (is_unformatted && directory == config.metadata_log_dir) found.is_metadata_unformatted = true;
     if (properties && *properties && !(*properties)->cluster_id.empty()) found.cluster_id = (*properties)->cluster_id;
-    if (!found.with_data && has_data(disk, directory)) found.with_data = directory;
+    if (!found.with_data && is_used) found.with_data = directory;
+    const auto metadata_log = disk.status(fmt::format("{}/{}", directory, kMetadataLog)).get();
+    if (!is_unformatted && metadata_log && *metadata_log) found.with_metadata_log = directory;
   }
   return found;
 }
@@ -122,21 +130,51 @@ std::optional<std::string> known_cluster_id(const BrokerConfig& config, const Ne
   return cluster.id || config.controller_quorum_voters.empty() ? cluster.id : cluster.default_id;
 }
 
-}  // namespace
+bool is_only_controller(const BrokerConfig& config) {
+  const Part part = part_of(config, {});
+  return part == Part::only_voter || (part == Part::static_voter && config.controller_quorum_voters.size() == 1);
+}
 
-std::string advice_to_format(storage::Disk& disk, const BrokerConfig& config) {
-  const auto cluster_id = inspect_directories(disk, config).cluster_id;
+std::string how_to_format(const BrokerConfig& config, const Findings& found) {
+  const auto& cluster_id = found.cluster_id;
   const Part part = part_of(config, {});
   const std::string rest =
       fmt::format("{}-t {} -c FILE", cluster_id ? "--ignore-formatted " : "", cluster_id.value_or("CLUSTER_ID"));
   if (part == Part::none || part == Part::static_voter)
     return fmt::format("format it with `muir format {}`, with the same id on all nodes of the cluster", rest);
+  if (is_only_node(config, {}, part) && found.with_data)
+    return fmt::format("format it with `muir format --no-initial-controllers {}`", rest);
   if (is_only_node(config, {}, part) && !cluster_id)
     return fmt::format("for a new cluster of this node alone, format it with `muir format --standalone {}`", rest);
   return fmt::format(
       "format it with `muir format --no-initial-controllers {}` if the cluster exists, or with "
       "--initial-controllers to create its quorum",
       rest);
+}
+
+}  // namespace
+
+std::optional<std::string> why_not_to_format(storage::Disk& disk, const BrokerConfig& config) {
+  const Findings found = inspect_directories(disk, config);
+  if (found.unformatted_with_data)
+    return fmt::format(
+        "{} has the files of a node without their meta.properties. Restore that file, or correct log.dirs if they are "
+        "in a folder below it",
+        *found.unformatted_with_data);
+  if (!found.is_metadata_unformatted || !found.with_data) return std::nullopt;
+  if (found.with_metadata_log)
+    return fmt::format("{} has the metadata log. Set metadata.log.dir to it", *found.with_metadata_log);
+  if (!is_only_controller(config)) return std::nullopt;
+  return fmt::format(
+      "{} should have the metadata log of the only controller. Mount or restore it: without that log, the node knows "
+      "no topic and sets aside the partitions in {}",
+      config.metadata_log_dir, *found.with_data);
+}
+
+std::string advice_to_format(storage::Disk& disk, const BrokerConfig& config) {
+  if (auto reason = why_not_to_format(disk, config)) return std::move(*reason);
+  const Findings found = inspect_directories(disk, config);
+  return (found.with_data ? "mount it. Only if its disk is new, " : "") + how_to_format(config, found);
 }
 
 ConfigResult<std::optional<FirstFormat>> format_before_first_start(storage::Disk& disk, const BrokerConfig& config,
@@ -146,8 +184,8 @@ ConfigResult<std::optional<FirstFormat>> format_before_first_start(storage::Disk
   if (found.with_data)
     return invalid_config(
         fmt::format("No readable meta.properties files found in {}, and it is not formatted now because there is data "
-                    "in {}: mount or restore the directory, or format it with `muir format --ignore-formatted`",
-                    *found.unformatted, *found.with_data));
+                    "in {}: {}",
+                    *found.unformatted, *found.with_data, advice_to_format(disk, config)));
   const Part part = part_of(config, cluster);
   if (const auto doubt = doubt_about(part))
     return invalid_config(fmt::format("{} is not formatted, and {}", *found.unformatted, *doubt));

@@ -42,7 +42,10 @@ struct FirstFormat {
 ConfigResult<std::optional<FirstFormat>> format_before_first_start(storage::Disk& disk, const BrokerConfig& config,
                                                                    const Clock& clock, const NewCluster& cluster = {});
 
-// Returns how to format a directory of this node, as "format it with ...".  Blocking.
+// Returns why a format of the unformatted directories could hide records, and what to do instead.  Blocking.
+std::optional<std::string> why_not_to_format(storage::Disk& disk, const BrokerConfig& config);
+
+// Returns what to do about an unformatted directory of this node: how to format it, if that is safe.  Blocking.
 std::string advice_to_format(storage::Disk& disk, const BrokerConfig& config);
 
 }  // namespace muir::server

@@ -224,6 +224,40 @@ TEST_F(FirstStart, AdvisesStandaloneOnlyForANewSingleNode) {
               HasSubstr("--no-initial-controllers --ignore-formatted -t " + std::string(kId)));
 }
 
+TEST_F(FirstStart, AdvisesToMountADirectoryBesideData) {
+  ASSERT_TRUE(format({.id = kId}));
+  ASSERT_TRUE(disk_.create_directory("/data/d1/orders-0").get());
+  config_.log_dirs = {"/data/d1", "/data/d3"};
+
+  EXPECT_FALSE(why_not_to_format(disk_, config_));
+  EXPECT_EQ(advice_to_format(disk_, config_),
+            "mount it. Only if its disk is new, format it with `muir format --no-initial-controllers "
+            "--ignore-formatted -t " +
+                std::string(kId) + " -c FILE`");
+}
+
+TEST_F(FirstStart, AdvisesNoFormatThatCouldHideRecords) {
+  ASSERT_TRUE(format());
+  ASSERT_TRUE(disk_.create_directory("/data/d2/orders-0").get());
+  const auto expect_reason = [this](const std::string& reason) {
+    const auto refused = format();
+    ASSERT_FALSE(refused);
+    for (const std::string& text : {refused.error().message, advice_to_format(disk_, config_)}) {
+      EXPECT_THAT(text, HasSubstr(reason));
+      EXPECT_THAT(text, Not(HasSubstr("muir format")));
+    }
+  };
+
+  config_.metadata_log_dir = "/data/d3";
+  expect_reason("/data/d1 has the metadata log");
+  config_.log_dirs = {"/data/d3", "/data/d2"};
+  expect_reason("/data/d3 should have the metadata log of the only controller");
+  config_.controller_quorum_bootstrap_servers = {kOwn, kOther};
+  EXPECT_FALSE(why_not_to_format(disk_, config_));
+  ASSERT_TRUE(disk_.remove("/data/d2/meta.properties").get());
+  expect_reason("/data/d2 has the files of a node without their meta.properties");
+}
+
 TEST_F(FirstStart, CompletesAFormatThatACrashInterrupted) {
   bool is_complete = false;
   for (std::uint64_t fail_at = 0; !is_complete; ++fail_at) {
