@@ -24,7 +24,7 @@ suite honest-tenant 'stock clients at 85 % of their limits while the host works 
 suite ageing 'a year of churn in an hour: memory, descriptors and own topics stay level' 'compat-tests/operations/ageing/ageing.py "$@"'
 suite state 'each kind of state under each pair of failover, restore and the others, and 20 years with stock clients' \
   'compat-tests/operations/state/state_test.py pairs && compat-tests/operations/state/state_test.py years 20'
-suite faults 'one node under faults, for an hour or two' compat-tests/faults/node/run-faults
+suite faults 'one node under faults, for ten minutes' compat-tests/faults/node/run-faults
 suite cluster 'clusters under faults, for an hour (as root)' 'compat-tests/faults/cluster/run-long "$@"'
 suite links 'links that take over clusters while their clients run' 'compat-tests/operations/links/run-long "$@"'
 suite groups 'up to 50 real members of each type of group' 'compat-tests/clients/groups/run-rows "$@"'
