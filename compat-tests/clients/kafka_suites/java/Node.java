@@ -112,7 +112,9 @@ final class Node {
     }
 
     private Map<String, String> addedSettings() {
-        return IS_KAFKA ? Map.of() : Map.of("muir.shards", "2", "muir.admin.listener", "127.0.0.1:" + adminPort);
+        if (IS_KAFKA) return Map.of();
+        // The tests expect that old clients are rejected, as in Kafka 4.
+        return Map.of("muir.shards", "2", "muir.admin.listener", "127.0.0.1:" + adminPort, "muir.old.clients.enable", "false");
     }
 
     /** DescribeConfigs also lists the keys that this harness adds, and a test compares their number with nonInternalValues. */
@@ -210,7 +212,6 @@ final class Node {
             p.putIfAbsent("share.coordinator.state.topic.min.isr", "1");
             p.putIfAbsent("share.coordinator.state.topic.num.partitions", "1");
         }
-        p.put("muir.old.clients.enable", "false"); // The tests expect what Kafka 4 rejects
         p.put("process.roles", broker && controller ? "broker,controller" : broker ? "broker" : "controller");
         if (!split(p.getProperty("controller.quorum.voters")).isEmpty())
             p.put("controller.quorum.voters",
