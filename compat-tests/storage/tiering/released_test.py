@@ -3,7 +3,6 @@
 
 import unittest
 
-from harness.cluster.cluster_state import partitions_of
 from harness.polling import eventually
 from harness.released.released_program import COMMITS, released_program
 from storage.tiering.metadata_records import segments_of
@@ -16,13 +15,7 @@ class BackAfterTrimming(TrimmingCase):
         self.events.delete_records(40)
         eventually("two segments are deleted", lambda: len(segments_of(self.events)) == STORED_SEGMENTS)
         self.trim()
-        for node in reversed(self.nodes):
-            node.stop()
-            node.program = released_program(COMMITS[0])
-            node.start()
-            eventually("all replicas are in sync", lambda node=node: [
-                len(one.in_sync) for name in (self.events.name, self.metadata.name) for one in partitions_of(node.address, name)
-            ] == [2, 3, 3, 3])
+        self.restart_each_node(released_program(COMMITS[0]))
         for leader in 3, 1:
             self.events.reassign([leader])
             self.events.verify(40, end)
@@ -30,6 +23,8 @@ class BackAfterTrimming(TrimmingCase):
         eventually("two more segments are deleted", lambda: self.uploaded(self.events)[0] == 80)
         self.assertEqual([one.start for one in segments_of(self.events)], list(range(80, 40 + 20 * STORED_SEGMENTS, 20)))
         self.check_store()
+        # The last release also warns when a restart moves a leader of the metadata topic.
+        self.assertEqual([line for line in self.failed_reads() if "leader" not in line.lower()], [])
 
 
 if __name__ == "__main__":

@@ -1,7 +1,9 @@
 """A cluster with a tiered topic, whose __remote_log_metadata the test can have trimmed."""
 
 import json
+import pathlib
 
+from harness.cluster.cluster_state import partitions_of
 from harness.commands import must_muir
 from harness.polling import eventually
 from harness.tiered_case import TieredCase
@@ -23,10 +25,21 @@ class TrimmingCase(TieredCase):
         eventually("the topic is trimmed",
                    lambda: self.metadata.offset(LATEST, partition) - self.metadata.offset(EARLIEST, partition) < 3000)
 
+    def restart_each_node(self, program: pathlib.Path | None = None) -> None:
+        for node in reversed(self.nodes):
+            node.stop()
+            node.program = program
+            node.start()
+            eventually("all replicas are in sync", lambda address=node.address: [
+                len(one.in_sync) for name in (self.events.name, self.metadata.name) for one in partitions_of(address, name)
+            ] == [2, 3, 3, 3])
+
+    def failed_reads(self) -> list[str]:
+        lines = [line for node in self.nodes for line in node.log.read_text().splitlines()]
+        return [line for line in lines if "Failed to read the remote log metadata" in line]
+
     def check_store(self) -> None:
         node = self.nodes[0]
         overrides = [f"--override={key}={value}" for key, value in node.settings.items()]
         found = json.loads(must_muir("tiered", "check", node.file, *overrides, "-b", node.address, "--output", "json"))
         self.assertEqual((found["missing"], found["unlisted"], found["orphaned"]), ([], [], []))
-        for one in self.nodes:
-            self.assertNotIn("Failed to read the remote log metadata", one.log.read_text())

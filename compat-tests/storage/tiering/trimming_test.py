@@ -23,6 +23,15 @@ class Trimming(TrimmingCase):
             self.events.reassign([leader])
             self.events.verify(40, end)
         self.check_store()
+        self.assertEqual(self.failed_reads(), [])
+
+    def test_no_read_fails_in_a_rolling_restart(self) -> None:
+        end = self.events.fill_store(3)
+        self.trim()
+        for _ in range(5):
+            self.restart_each_node()
+        self.events.verify(0, end)
+        self.assertEqual(self.failed_reads(), [])
 
     def test_the_files_shrink_on_all_replicas(self) -> None:
         self.events.fill_store(2)
@@ -47,6 +56,7 @@ class Trimming(TrimmingCase):
         self.trim()
         self.assertEqual([one.start for one in segments_of(self.events)], list(range(start, end - 20, 20)))
         self.check_store()
+        self.assertEqual(self.failed_reads(), [])
 
 
 if __name__ == "__main__":

@@ -17,13 +17,15 @@ namespace {
 
 constexpr std::chrono::milliseconds kMetadataCommitTimeout{10'000};
 
-constexpr std::chrono::milliseconds kNewTopicWait{2'000}, kNewTopicPause{50};
+constexpr std::chrono::milliseconds kNewLeaderWait{2'000}, kNewLeaderPause{50};
 
 constexpr std::int64_t kCheckpointRecordsMin = 100;
 
-bool is_unknown_there(const CallError& error) {
+// Brokers learn of a new topic or leader one after the other, and a new leader must first learn its high watermark.
+bool means_new_leader(wire::ErrorCode code) {
   using enum wire::ErrorCode;
-  return error.code == UNKNOWN_TOPIC_OR_PARTITION || error.code == NOT_LEADER_OR_FOLLOWER;
+  return code == UNKNOWN_TOPIC_OR_PARTITION || code == NOT_LEADER_OR_FOLLOWER || code == FENCED_LEADER_EPOCH ||
+         code == UNKNOWN_LEADER_EPOCH || code == OFFSET_NOT_AVAILABLE;
 }
 
 std::string checkpoint_name(PartitionId place) { return "muir-remote-segments-" + std::to_string(place.value); }
@@ -149,17 +151,16 @@ Task<bool> RemoteMetadata::catch_up(PartitionId place, Instant since, Offset end
   if (table.last_failure_ended > since) co_return false;
   const Instant began = context_.now();
   InternalClient* const client = client_;
+  const bool has_failed_before = table.last_failure_ended > table.last_success_began;
   CallResult<> read;
   for (;;) {
     read = CallResult<>();
     if (!table.has_tried_checkpoint) read = co_await load_checkpoint(table);
     if (read) read = co_await table.replay.catch_up(*client, end_min, std::chrono::milliseconds{0});
-    // Other brokers can learn of a new topic a moment later than this one, which is no failure.
-    const bool is_first_read = !table.last_failure_ended && loaded_table(place) == nullptr;
-    if (!is_first_read || !is_unknown_there(read.error()) || context_.is_stopping ||
-        context_.now() - began > kNewTopicWait)
+    if (has_failed_before || !means_new_leader(read.error().code) || context_.is_stopping ||
+        context_.now() - began > kNewLeaderWait)
       break;
-    co_await context_.pauses.sleep(kNewTopicPause);
+    co_await context_.pauses.sleep(kNewLeaderPause);
   }
   // The records after the table's end may have been trimmed.
   if (read.error().code == wire::ErrorCode::OFFSET_OUT_OF_RANGE)
