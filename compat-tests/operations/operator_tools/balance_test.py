@@ -5,6 +5,7 @@
 With BROKER_KIND=kafka, `balance_test.py Command` runs the command against Apache Kafka.
 """
 
+import contextlib
 import json
 import pathlib
 import subprocess
@@ -14,8 +15,11 @@ import unittest
 
 from harness.broker_process import die_with_parent, muir_program
 from harness.cluster.cluster import Cluster
+from harness.cluster.relay import relay
 from harness.commands import must_muir, try_muir
+from harness.free_ports import free_ports
 from harness.polling import eventually
+from harness.schema_client import Client
 
 TOPIC, PARTITIONS, REPLICAS = "orders", 12, 2
 # At the lowest throttle, a partition of this many small fetches takes minutes.
@@ -156,6 +160,34 @@ class Command(ClusterTest):
         self.assertEqual((done["completed_moves"], done["skipped_moves"]), (len(done["moves"]), 0))
         self.check_balance()
         eventually("only the operator's throttles are left", lambda: self.throttles() == own_throttles)
+
+    def test_a_broker_is_removed_although_a_topic_is_deleted_after_each_request(self) -> None:
+        self.use(Cluster(self.folder, SETTINGS))
+        self.cluster.join()
+        eventually("the broker has joined", self.is_whole)
+        client = self.enterContext(contextlib.closing(Client(self.cluster.node(1).address)))
+        topics = {f"scratch-{number:02}" for number in range(99)}
+        client.must("CreateTopics", timeout_ms=60000, topics=[
+            {"name": name, "num_partitions": -1, "replication_factor": -1, "assignments": [{"partition_index": 0, "broker_ids": [4, 1]}]}
+            for name in topics])
+
+        def wait_for_topics() -> None:
+            client.until(lambda response: {one.name for one in response.topics} - {TOPIC} == topics, "Metadata", topics=None)
+
+        def delete_a_topic(_: int, response: bytes) -> bytes:
+            if len(topics) > 1:
+                client.must("DeleteTopics", 5, topic_names=[topics.pop()], timeout_ms=60000)
+                wait_for_topics()
+            return response
+
+        wait_for_topics()
+        [port] = free_ports(1)
+        with relay(port, self.cluster.node(1).port, delete_a_topic):
+            done = try_muir("cluster", "remove-broker", "4", "-b", f"127.0.0.1:{port}", "--batch-size", "99", "--max-disk-percent", "100")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        eventually("the broker is gone", lambda: self.broker_ids() == {1, 2, 3})
+        for name in topics:
+            self.assertNotIn(4, self.ask("topic", "describe", name)["partitions"][0]["replicas"])
 
 
 class Automatic(ClusterTest):

@@ -60,7 +60,8 @@ std::optional<std::pair<std::int32_t, std::string>> marked_by(std::string_view e
                    std::to_string(number - kMarkOffset).append(rest, entry.data() + entry.size()));
 }
 
-// Omits topics that were deleted, and those whose configuration may not be read: the balancer has not changed them.
+// The lists of a deleted topic are empty.  Omits topics whose configuration may not be read: the balancer has not
+// changed them.
 OperationResult<std::map<ListKey, Entries>> read_lists(ClusterConnection& cluster,
                                                        const std::set<std::string>& topics) {
   std::map<ListKey, Entries> lists;
@@ -71,11 +72,14 @@ OperationResult<std::map<ListKey, Entries>> read_lists(ClusterConnection& cluste
                                    std::vector<std::string_view>{kLeaderReplicas, kFollowerReplicas}});
     const auto response = cluster.call<wire::DescribeConfigsResponse>(kAnyBroker, request);
     if (!response) return response.error();
-    for (const auto& topic : response->results)
-      for (const auto& config : topic.configs)
-        for (const std::string_view key : {kLeaderReplicas, kFollowerReplicas})
-          if (config.name == key)
-            lists[{std::string(topic.resource_name), key}] = split_list(config.value.value_or(""));
+    for (const auto& topic : response->results) {
+      for (const std::string_view key : {kLeaderReplicas, kFollowerReplicas}) {
+        const ListKey list{topic.resource_name, key};
+        if (topic.error_code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION) lists[list] = {};
+        for (const auto& config : topic.configs)
+          if (config.name == key) lists[list] = split_list(config.value.value_or(""));
+      }
+    }
   }
   return lists;
 }
@@ -173,7 +177,7 @@ OperationResult<> Throttles::set_replicas(std::span<const Move> moves) {
   for (const std::string& topic : topics) {
     if (!lists->contains({topic, kLeaderReplicas}) || !lists->contains({topic, kFollowerReplicas}))
       return refused(ErrorCode::TOPIC_AUTHORIZATION_FAILED, "",
-                     fmt::format("The configuration of {} may not be read, or the topic was deleted.", topic));
+                     fmt::format("The configuration of {} may not be read.", topic));
   }
   std::map<ListKey, ListChange> changes;
   const auto add = [&](const PartitionKey& partition, std::string_view key, const std::vector<BrokerId>& brokers) {
