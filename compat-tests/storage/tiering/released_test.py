@@ -11,11 +11,12 @@ from storage.tiering.trimming_case import STORED_SEGMENTS, TrimmingCase
 
 class BackAfterTrimming(TrimmingCase):
     def test_the_last_release_serves_and_deletes_the_segments_of_a_trimmed_metadata_topic(self) -> None:
+        program = released_program(COMMITS[0])
         end = self.events.fill_store(STORED_SEGMENTS + 3)
         self.events.delete_records(40)
         eventually("two segments are deleted", lambda: len(segments_of(self.events)) == STORED_SEGMENTS)
         self.trim()
-        self.restart_each_node(released_program(COMMITS[0]))
+        self.restart_each_node(program)
         for leader in 3, 1:
             self.events.reassign([leader])
             self.events.verify(40, end)
