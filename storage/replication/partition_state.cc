@@ -97,6 +97,9 @@ FollowerOutcome PartitionState::follower_fetched(const FollowerFetch& fetch, Ins
   // The same while the metadata lacks the new incarnation, or shows it as fenced.
   if (fetch.broker_epoch != kAnyBrokerEpoch && found->second.broker_epoch() > fetch.broker_epoch)
     return {FollowerVerdict::stale_broker_epoch, {}};
+  // Otherwise producers would wait for a broker that has come back and cannot append, as if it were about to join.
+  const bool has_restarted = found->second.broker_epoch().value_or(fetch.broker_epoch) < fetch.broker_epoch;
+  if (has_restarted && !isr_.maximal_contains(fetch.replica)) found->second = RemoteReplica();
 
   const bool has_other_start = found->second.log_start_offset() != fetch.log_start_offset;
   const Offset low_watermark_before = has_other_start ? low_watermark() : kNoOffset;

@@ -23,13 +23,13 @@ SETTINGS = {"broker.heartbeat.interval.ms": "200", "replica.lag.time.max.ms": "2
 
 
 class MixedCluster(unittest.TestCase):
-    def start(self, third_kind: str) -> Cluster:
+    def start(self, third_kind: str, settings: dict[str, str] = SETTINGS) -> Cluster:
         """Brokers 1 and 2 have different keys for the tenant."""
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="encrypted-replicas-")))
-        cluster = Cluster(self.folder, SETTINGS, ["muir", "muir", third_kind], roles=["broker", "broker", "broker,controller"])
+        cluster = Cluster(self.folder, settings, ["muir", "muir", third_kind], roles=["broker", "broker", "broker,controller"])
         self.keys = [new_key(self.folder / f"keys-{i}") for i in (1, 2)]
         for node, key in zip(cluster.nodes, self.keys, strict=False):
-            node.settings = {**SETTINGS, **key_settings(key.parent), **tenant_listener(node.address)[1]}
+            node.settings = {**settings, **key_settings(key.parent), **tenant_listener(node.address)[1]}
         return self.enterContext(cluster)
 
     def replicate(self, cluster: Cluster) -> list[str]:
@@ -78,6 +78,20 @@ class Muir(MixedCluster):
         cluster.lead_by_preference(TOPIC, cluster.node(1))
         self.assertEqual(read(cluster.node(1).address, TOPIC), records)
         self.assertEqual(files_with_marks(self.folder), [])
+
+    def test_producers_do_not_wait_for_a_follower_that_returns_without_its_key(self) -> None:
+        cluster = self.start("muir", SETTINGS | {"replica.lag.time.max.ms": "3600000"})
+        leader, follower = cluster.node(1), cluster.node(2)
+        eventually("all brokers are unfenced", lambda: create_topic_on(leader.address, "plain", [1, 2, 3]) == 0)
+        self.assertEqual(create_topic_on(leader.address, TOPIC, [1, 2]), 0)
+        write(leader.address, TOPIC, marked(range(10)))
+        follower.stop()
+        write(leader.address, TOPIC, marked(range(10, 20)))
+        self.keys[1].unlink()
+        follower.start()
+        eventually("the follower has fetched", lambda: "Encrypted partition is unavailable" in follower.log.read_text())
+        write(leader.address, TOPIC, marked(range(20, 30)))
+        self.assertEqual(read(leader.address, TOPIC), marked(range(30)))
 
 
 class Kafka(MixedCluster):
