@@ -4,6 +4,7 @@
 
 #include "server/metadata/state/deletions.h"
 #include "server/replica/directories/log_config_of.h"
+#include "server/replica/encryption/shared_keys.h"
 #include "wire/base/backoff.h"
 
 namespace muir::server {
@@ -45,6 +46,7 @@ void Tiering::start() { context_.tasks.spawn("tiered storage", run_rounds()); }
 
 void Tiering::stop() {
   context_.is_stopping = true;
+  if (shared_keys() != nullptr) shared_keys()->stop();
   context_.broker.store->cancel();
   context_.pauses.stop();
   metadata_.close();

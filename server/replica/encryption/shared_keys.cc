@@ -13,6 +13,10 @@ SharedKeys::SharedKeys(KeyBucket bucket, std::chrono::milliseconds refresh_inter
     threads_.emplace_back([this](const std::stop_token& stop) { exchange_until_stopped(stop); });
 }
 
+void SharedKeys::stop() {
+  for (std::jthread& thread : threads_) thread.request_stop();
+}
+
 SharedKeys::Entry& SharedKeys::entry_of(const std::string& tenant) {
   return entries_.try_emplace(tenant, bucket_, tenant).first->second;
 }
@@ -86,7 +90,7 @@ void SharedKeys::exchange_until_stopped(const std::stop_token& stop) {
     entry.exchanged_at = SteadyClock::now();
     entry.is_busy = true;
     if (entry.is_offered) {
-      exchange(lock, entry);
+      exchange(lock, entry, stop);
     } else if (retire(lock, entry)) {
       entries_.erase(found);
       continue;
@@ -96,7 +100,7 @@ void SharedKeys::exchange_until_stopped(const std::stop_token& stop) {
   }
 }
 
-void SharedKeys::exchange(Lock& lock, Entry& entry) {
+void SharedKeys::exchange(Lock& lock, Entry& entry, const std::stop_token& stop) {
   const WrappedKeys offered = entry.offered;
   const bool must_write = std::exchange(entry.must_write, false);
   lock.unlock();
@@ -104,6 +108,7 @@ void SharedKeys::exchange(Lock& lock, Entry& entry) {
   if (done && must_write) done = entry.objects.add(offered);
   State state{.stored = entry.objects.keys(), .failure = done ? "" : done.error().message};
   lock.lock();
+  if (stop.stop_requested()) return;
   state.is_current =
       (done || entry.state.is_current) && entry.offered == offered && std::ranges::includes(state.stored, offered);
   if (!done) advance(entry, SteadyClock::now() + kRetryInterval);

@@ -39,6 +39,9 @@ class SharedKeys {
   SharedKeys& operator=(const SharedKeys&) = delete;
   ~SharedKeys() { bucket_.objects->cancel(); }
 
+  // Ends all exchanges.  Call it before the store is closed, so that this is not logged as a failure.
+  void stop();
+
   State state_of(const std::string& tenant) const;
 
   // Sets the wrapped keys that this broker has.  Call it at each refresh, before a record is written with a new key.
@@ -78,7 +81,7 @@ class SharedKeys {
   Entry& entry_of(const std::string& tenant);
   void advance(Entry& entry, SteadyClock::time_point due_at);
   void exchange_until_stopped(const std::stop_token& stop);
-  void exchange(Lock& lock, Entry& entry);
+  void exchange(Lock& lock, Entry& entry, const std::stop_token& stop);
   bool retire(Lock& lock, Entry& entry);
 
   const KeyBucket bucket_;
