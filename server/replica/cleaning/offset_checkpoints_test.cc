@@ -99,6 +99,13 @@ TEST_F(OffsetCheckpointsTest, ATruncationLowersTheHighWatermarkFirstAndTheRecove
 
   EXPECT_EQ(stored(OffsetFile::recovery_points).at(truncated), Offset{1});
   EXPECT_EQ(ends_and_watermarks, (std::vector{std::pair(Offset{3}, Offset{1}), std::pair(Offset{1}, Offset{1})}));
+
+  // A log begins again below its start if the leader's log starts within a batch.
+  ASSERT_TRUE(run(shard, partition->follower().restart_at(Offset{14}, Epoch{1})));
+  ends_and_watermarks.clear();
+  ASSERT_TRUE(run(shard, partition->follower().restart_at(Offset{13}, Epoch{1})));
+
+  EXPECT_EQ(ends_and_watermarks, (std::vector{std::pair(Offset{14}, Offset{0}), std::pair(Offset{13}, Offset{13})}));
 }
 
 TEST_F(OffsetCheckpointsTest, AnIdleLogReturnsToTheFilesAfterAnEarlierLogOfItsNameHasLeftThem) {

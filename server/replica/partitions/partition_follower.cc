@@ -224,8 +224,8 @@ Task<Result<void>> PartitionFollower::restart_at(Offset offset, Epoch leader_epo
   const auto turn = co_await core_.changes.turn();
   if (!follows_in(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;
   co_await complete_kept_log(core_.id, *core_.log, false);
-  const auto emptied = co_await core_.discard_from(core_.log->log_start_offset(),
-                                                   core_.log->truncator().truncate_fully_and_start_at(offset));
+  const auto emptied =
+      co_await core_.discard_from(Offset{0}, core_.log->truncator().truncate_fully_and_start_at(offset));
   if (!emptied) co_return failures_.failed(emptied.error());
   co_await note_restart();
   co_return ok();
@@ -243,8 +243,7 @@ Task<Result<void>> PartitionFollower::start_after(storage::LogPrefix prefix, Epo
   const auto turn = co_await core_.changes.turn();
   if (!follows_in(leader_epoch)) co_return ReplicaErrc::not_leader_or_follower;
   const std::uint64_t truncations = core_.log->tiering().truncations();
-  const auto started =
-      co_await core_.discard_from(core_.log->log_start_offset(), core_.log->truncator().start_after(std::move(prefix)));
+  const auto started = co_await core_.discard_from(Offset{0}, core_.log->truncator().start_after(std::move(prefix)));
   if (core_.log->tiering().truncations() != truncations) co_await note_restart();  // A failure may have emptied it.
   if (!started) co_return failures_.failed(started.error());
   co_return ok();
