@@ -208,6 +208,18 @@ class Records(Keeping):
         self.assertEqual(self.undeleted("orders"), expected(range(14)))
         side.cluster.wait_until_whole("acme_aes_orders-undeleted", 1)
 
+    def test_a_former_leader_is_needed_because_it_may_have_removed_more(self) -> None:
+        side = self.start(3, controllers=1)
+        side.create_topic("orders", configs=SEGMENTED)
+        self.write("orders", 3)
+        logs.delete_records(side, "orders", 4)
+        m.becomes(lambda: len(self.kept("orders-0.*")), 3)
+        with logs.stopped(side.leader("orders")):
+            side.end("orders")
+            self.refused("one of their brokers does not respond", "topic", "undelete", "orders")
+        side.cluster.wait_until_whole("orders", 1)
+        self.assertEqual(self.undeleted("orders"), expected(range(4)))
+
     def test_followers_copy_the_records_of_a_log_that_has_forgotten_its_epochs(self) -> None:
         side = self.start(2, controllers=1)
         side.create_topic("orders", configs={"min.insync.replicas": "1"})

@@ -24,6 +24,12 @@ struct KeptSurvey {
     return std::ranges::all_of(noted.replicas, responds) &&
            (source == nullptr || std::ranges::all_of(source->replicas, responds));
   }
+
+  // A leader may be alone in knowing of its last removal.  After a change of leaders, any replica may have led.
+  bool leaders_respond(const PartitionRegistration& source, bool has_same_leader) const {
+    const auto responds = [this](NodeId broker) { return responding.contains(broker); };
+    return has_same_leader ? responds(source.leader) : std::ranges::all_of(source.replicas, responds);
+  }
 };
 
 Task<void> survey_kept_logs(Links& calls, NodeId broker, std::int64_t epoch, const KeptLogsQuery& query,
@@ -61,14 +67,14 @@ bool choose_logs(const DeletionNote::Partition& partition, std::vector<KeptLog>&
 }
 
 // The same for removed records.  A partition may have lost none.  `counts_joins` assumes that they will succeed.
-bool choose_removed(const DeletionNote::Partition& partition, const PartitionRegistration* source,
+bool choose_removed(const DeletionNote::Partition& partition, const PartitionRegistration* source, bool has_same_leader,
                     const KeptSurvey& survey, bool counts_joins, ReturnPlan& plan) {
   std::vector<KeptLog>& logs = plan.wanted.in_sync.back();
   const auto responds = [&](NodeId node) { return survey.responding.contains(node); };
   const bool all_respond = survey.all_respond(partition, source);
   const bool needs_store = std::ranges::any_of(logs, &KeptLog::needs_store);
-  const bool has_leader = source == nullptr || responds(source->leader);  // Its followers may not know of a removal.
-  if (logs.empty()) return all_respond || (has_leader && std::ranges::any_of(partition.in_sync, responds));
+  const bool has_leaders = source == nullptr || survey.leaders_respond(*source, has_same_leader);
+  if (logs.empty()) return all_respond || (has_leaders && std::ranges::any_of(partition.in_sync, responds));
   RecordsChoice choice = choose_records(std::move(logs), partition.replicas.size(), all_respond);
   logs = std::move(choice.logs);
   plan.has_failed_copy |= counts_joins ? needs_store && !choice.is_complete_after_join
@@ -77,7 +83,7 @@ bool choose_removed(const DeletionNote::Partition& partition, const PartitionReg
     plan.offset_count += choice.join->target.start - choice.join->start;
     plan.joins.push_back(std::move(*choice.join));
   }
-  return (all_respond || has_leader) && (counts_joins ? choice.is_complete_after_join : choice.is_complete);
+  return (all_respond || has_leaders) && (counts_joins ? choice.is_complete_after_join : choice.is_complete);
 }
 
 ReturnPlan plan_return(const MetadataImage& image, const DeletionNote& note, KeptSurvey& survey, bool counts_joins) {
@@ -87,6 +93,7 @@ ReturnPlan plan_return(const MetadataImage& image, const DeletionNote& note, Kep
   for (const KeptLog& log : survey.logs[note.id]) by_partition[log.partition].push_back(log);
   std::vector<std::int64_t> incomplete;
   bool lacks_broker = false;
+  const bool has_same_leaders = plan.wanted.source_epochs == note.source_epochs;
   for (const DeletionNote::Partition& partition : note.partitions) {
     const std::int64_t index = std::ssize(plan.wanted.in_sync);
     std::vector<KeptLog>& chosen = plan.wanted.in_sync.emplace_back(std::move(by_partition[index]));
@@ -98,8 +105,9 @@ ReturnPlan plan_return(const MetadataImage& image, const DeletionNote& note, Kep
     const std::size_t earlier_joins = plan.joins.size();
     // The partition that has lost the records of the note, if it still exists.
     const auto* const source = image.topics.find(note.source_id, PartitionId{static_cast<std::int32_t>(index)});
-    const bool is_complete = note.is_of_records() ? choose_removed(partition, source, survey, counts_joins, plan)
-                                                  : choose_logs(partition, chosen);
+    const bool is_complete = note.is_of_records()
+                                 ? choose_removed(partition, source, has_same_leaders, survey, counts_joins, plan)
+                                 : choose_logs(partition, chosen);
     if (!chosen.empty()) plan.offset_count += std::max<std::int64_t>(chosen.front().end - chosen.front().start, 0);
     plan.is_fetching |= is_fetching && (!is_complete || plan.joins.size() > earlier_joins);
     if (is_complete) continue;

@@ -20,7 +20,8 @@ constexpr std::pair<const char*, std::int64_t DeletionNote::*> kNoteNumbers[] = 
     {"time", &DeletionNote::time_ms},
     {"until", &DeletionNote::until_ms},
     {"leader.epoch", &DeletionNote::leader_epoch},
-    {"partition.epoch", &DeletionNote::partition_epoch}};
+    {"partition.epoch", &DeletionNote::partition_epoch},
+    {"source.epochs", &DeletionNote::source_epochs}};
 
 std::string_view note_text(const DynamicConfigs& configs, std::string_view key) {
   const auto found = configs.find(key);

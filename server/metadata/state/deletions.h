@@ -39,6 +39,7 @@ struct DeletionNote {
   std::int64_t until_ms = 0;
   std::int64_t leader_epoch = 0;  // These two are above those of all partitions before their return.
   std::int64_t partition_epoch = 0;
+  std::int64_t source_epochs = 0;  // The result of leader_epochs_of_source() when the note began.
   bool has_returned = false;
   DynamicConfigs settings;
   std::vector<Partition> partitions;

@@ -144,17 +144,9 @@ std::optional<std::string> TableWorkload::find_fault() {
   }
   const server::TopicImage* const own = image->topics.find(server::StoredTopicView{topic});
   if (own == nullptr) return topic + " does not exist";
-  const auto read_on = [&](NodeId broker) {
-    return read_replica(operator_.connection_to(cluster_.layout.host_of(broker.value), kClientPort), {topic, 0},
-                        IsolationLevel::read_uncommitted);
-  };
-  // A former leader may be alone with a DeleteRecords that has timed out.  What the leader has is not lost.
-  const server::PartitionRegistration& partition = *own->partition(PartitionId{0});
-  if (auto log = partition.leader == kNoNode ? std::nullopt : read_on(partition.leader))
-    for (Record& record : log->records)
-      if (record.offset < history.deleted_end) undeleted.emplace(record.offset, std::move(record));
-  for (const NodeId broker : partition.replicas) {
-    const auto log = read_on(broker);
+  for (const NodeId broker : own->partition(PartitionId{0})->replicas) {
+    const auto log = read_replica(operator_.connection_to(cluster_.layout.host_of(broker.value), kClientPort),
+                                  {topic, 0}, IsolationLevel::read_uncommitted);
     if (const auto fault = log ? history.find_fault(*log, undeleted) : "cannot be read")
       return fmt::format("{} on broker {} {}", topic, broker.value, *fault);
   }

@@ -76,6 +76,7 @@ void note_deleted_records(const DecideContext& context, const TopicImage& topic,
   }
   DeletionNote note = note_about(context, topic, user);
   note.source_id = std::exchange(note.id, context.new_uuid());
+  note.source_epochs = leader_epochs_of_source(context.image(), note);
   note.set_former_retention(former);
   std::erase_if(note.settings,
                 [](const auto& one) { return one.first.starts_with("remote.") || one.first.starts_with("local."); });
@@ -88,7 +89,7 @@ void note_deleted_records(const DecideContext& context, const TopicImage& topic,
 void continue_note(const DecideContext& context, DeletionNote note, RecordBatch& records) {
   const TopicImage* const source = context.image().topics.find(note.source_id);
   if (source == nullptr) return;
-  // A former leader may have a higher log start from a DeleteRecords that has timed out, and bring it back.
+  // After --accept-loss, a former leader may return with a higher log start than the others have.
   const auto lacks_replica = [](const auto& one) { return one.second->isr.size() < one.second->replicas.size(); };
   if (!RetentionSettings(context).is_below(note.former_retention(), *source) &&
       std::ranges::none_of(source->partitions, lacks_replica))
