@@ -173,14 +173,15 @@ class Records(Keeping):
         self.assertEqual(self.undeleted("orders"), expected(range(8)))
 
     def test_a_copy_under_the_first_name_goes_when_the_topic_returns_a_second_time(self) -> None:
-        """A broker that is away misses the first return and the deletion that follows it."""
+        """A follower that is away misses the first return and the deletion that follows it."""
         side = self.start(3, controllers=1)
         side.create_topic("orders", configs=SEGMENTED)
         self.write("orders", 2)
         logs.delete_records(side, "orders", 4)
         m.becomes(lambda: len(self.kept("orders-0.*")), 3)
         name = self.kept("orders-0.*")[0].name.removesuffix("-stray")
-        with logs.stopped(side.nodes[2]):
+        leader = side.leader("orders")
+        with logs.stopped(next(node for node in side.nodes if node is not leader)):
             self.assertEqual(self.undeleted("orders"), expected(range(4)))
             self.delete("orders-undeleted")
         self.topic("undelete", "orders-undeleted")
