@@ -18,13 +18,13 @@ import time
 from collections.abc import Callable
 
 from harness import private_machine
-from harness.polling import last_result
+from harness.polling import eventually, last_result
 from tenants.honest.customer import Customer, install_clients
-from tenants.honest.host import TENANT, Host
+from tenants.honest.host import TENANT, Host, Outage
 
 USED_PART = 0.85
 BILL_TOLERANCE = 0.01
-WARM_UP_SECONDS, MEASURED_SECONDS, PAUSE_SECONDS = 125, 45, 10
+WARM_UP_SECONDS, MEASURED_SECONDS, PAUSE_SECONDS, CATCH_UP_SECONDS_MAX = 125, 45, 10, 180
 SHORT_LIVED = {"segment.bytes": 1 << 20, "retention.ms": 75_000}
 TOPICS = {"orders": SHORT_LIVED, "invoices": SHORT_LIVED, "jobs": SHORT_LIVED,
           "events": SHORT_LIVED | {"remote.storage.enable": "true", "local.retention.ms": 10_000, "retention.ms": 120_000}}
@@ -80,12 +80,22 @@ def set_limits(host: Host) -> None:
 
 
 def maintain(host: Host, customer: Customer, minutes: float, chosen: list[str]) -> None:
+    def backlog() -> int:
+        return customer.unread_records()["java-replay"]
+
+    def fail(outage: Outage, node_id: int) -> None:
+        """The retention is long enough for the delay and one outage.  Near its limits, the tenant catches up slowly."""
+        seconds = eventually(lambda: f"the delayed consumer has caught up: {customer.progress()}",
+                             lambda: backlog() <= 1.1 * usual_backlog, CATCH_UP_SECONDS_MAX, pause=1)
+        say(f"the delayed consumer needed {seconds:.0f} s to catch up")
+        host.fail_for_a_while(outage, node_id)
+
+    usual_backlog = backlog()
     steps: dict[str, Callable[[], None]] = {
         "roll": host.roll, "add-broker": host.add_broker, "balance": host.balance, "rotate-keys": host.rotate_keys,
-        "replace-certificate": host.replace_certificate, "issuer-fails": lambda: host.fail_for_a_while(host.issuer_outage, 1),
-        "vault-fails": lambda: host.fail_for_a_while(host.transit.seal, 2),
-        "store-fails": lambda: host.fail_for_a_while(host.store_outage, 3), "replace-disk": host.replace_disk,
-        "replace-broker": host.replace_broker, "remove-broker": host.remove_broker}
+        "replace-certificate": host.replace_certificate, "issuer-fails": lambda: fail(host.issuer_outage, 1),
+        "vault-fails": lambda: fail(host.transit.seal, 2), "store-fails": lambda: fail(host.store_outage, 3),
+        "replace-disk": host.replace_disk, "replace-broker": host.replace_broker, "remove-broker": host.remove_broker}
     names = chosen or list(steps)
     ends = time.monotonic() + 60 * minutes
     for count, name in enumerate(itertools.cycle(names)):

@@ -32,6 +32,8 @@ SETTINGS = {"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,CONTROLLER:PL
             "log.retention.check.interval.ms": "2000", "log.initial.task.delay.ms": "2000", "remote.log.manager.task.interval.ms": "2000",
             "muir.encryption.key.refresh.ms": "5000", "muir.tenants.usage.resolution.ms": "10000"}
 
+Outage = Callable[[], contextlib.AbstractContextManager[None]]
+
 
 class Host(contextlib.ExitStack):
     """Needs a private machine, for the host names of the tenant."""
@@ -171,7 +173,7 @@ class Host(contextlib.ExitStack):
             value for key, value in self.describe().items() if key.startswith("key.rotation.")}, pause=1)
         self.transit.call(f"transit/keys/muir-{TENANT}/config", min_decryption_version=self.key_version)
 
-    def fail_for_a_while(self, outage: Callable[[], contextlib.AbstractContextManager[None]], node_id: int) -> None:
+    def fail_for_a_while(self, outage: Outage, node_id: int) -> None:
         """A broker restarts during the outage, and so has nothing in memory."""
         with outage():
             ends = time.monotonic() + OUTAGE_SECONDS

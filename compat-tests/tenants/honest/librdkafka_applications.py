@@ -38,7 +38,9 @@ def report_record(application: str, event: str, error: KafkaError | None, messag
 
 def settings_of(application: str, settings: dict[str, Any]) -> dict[str, Any]:
     def on_error(error: KafkaError) -> None:
-        if error.fatal() or error.name() not in NOTICES:
+        # A stopping broker closes the connections that are authenticating, as Kafka does.
+        is_lost_in_login = error.name() == "_AUTHENTICATION" and "Local: Broker transport failure" in error.str()
+        if error.fatal() or not (error.name() in NOTICES or is_lost_in_login):
             report(application, "error", error)
     return settings | {"client.id": application, "error_cb": on_error}
 
