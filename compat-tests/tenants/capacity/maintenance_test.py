@@ -3,21 +3,25 @@
 """What the operator does to a cluster is not held against the limits of a tenant."""
 
 import contextlib
+import os
 import pathlib
+import signal
 import tempfile
 import time
 import unittest
 
 from harness.cluster.cluster import Cluster
+from harness.freezing import freeze
 from harness.polling import eventually
 from harness.record_batch import record_batch
-from harness.schema_client import errors_in
+from harness.schema_client import errors_in, one_batch
 from harness.tenants.belongings import NOW_MS, offsets
 from harness.tenants.hosting import Host
 from harness.tiering import BROKER_RESOURCE, EARLIEST_LOCAL, Topic, alter_configs, file_store, quick_settings
 
 BATCH = record_batch([bytes(100_000)], NOW_MS)
 SMALL = record_batch([b"an order"], NOW_MS)
+IDLE_SECONDS = 5  # After this time a producer can be removed.
 LOCAL_BYTES, REMOTE_BYTES = 2 * 11 * len(BATCH), 10 * len(BATCH)
 
 
@@ -73,6 +77,24 @@ class Maintenance(unittest.TestCase):
         eventually("the replicas have moved", has_settled, pause=0.2)
         eventually(lambda: f"the new replicas count: {self.usage()}", self.is_all_counted, pause=0.5)
         self.check_stand_in()
+
+    def test_idle_producers_make_room_while_a_usage_report_waits_for_a_frozen_broker(self) -> None:
+        self.hosts[0].create("acme", "listeners=ONE", "max.state.bytes=40000")  # Room for 156 producers.
+        self.topic("acme__jobs").create({"remote.storage.enable": "false", "segment.bytes": str(1 << 30)})
+        client = self.enterContext(contextlib.closing(self.hosts[0].client("ONE")))
+
+        def write(producers: range) -> None:
+            for producer in producers:
+                client.must("Produce", 9, **one_batch("jobs", record_batch([b"job"], NOW_MS, (producer, 0, 0)), timeout_ms=5000))
+
+        write(range(120))
+        time.sleep(IDLE_SECONDS)
+        pid = self.hosts[2].broker.process.pid
+        freeze(pid)
+        self.addCleanup(os.kill, pid, signal.SIGCONT)
+        write(range(120, 121))
+        time.sleep(1.5)  # The next report has begun by then.
+        write(range(121, 200))
 
     def check_stand_in(self) -> None:
         """A broker has room for more groups while another one is stopped."""

@@ -110,8 +110,9 @@ Task<void> TenantUpkeep::run() {
   co_await do_round();
   co_await apply_configured();
   is_ready_ = true;
-  const auto round = [this] { return do_round(); };
+  const auto round = [this] { return begin_round(); };
   co_await pauses_.run(kRoundInterval, kRoundInterval, round);
+  co_await round_.close();
   co_await report_at_stop();
   has_reported_at_stop_ = true;
   co_await store_.history().store_before_stop();
@@ -179,6 +180,15 @@ Task<void> TenantUpkeep::apply_configured() {
     if (!*changed)
       log_error("Failed to apply a tenant of the configuration file", field("tenant", change.name),
                 field("why", changed->error().message));
+  }
+}
+
+// A round can wait many seconds for other brokers.  New producers wait for a measurement, which removes the idle ones.
+Task<void> TenantUpkeep::begin_round() {
+  if (round_.size() == 0) {
+    round_.spawn("a round of upkeep", do_round());
+  } else if (services_.tenants->take_wish_for_measurement()) {
+    co_await measure_logs();
   }
 }
 
@@ -335,6 +345,7 @@ TenantRecords TenantUpkeep::finished_deletions() const {
 }
 
 Task<void> TenantUpkeep::measure_logs() {
+  const auto turn = co_await measurements_.turn();
   if (!store_.is_loaded()) co_return;
   const auto tenants = store_.table().last_set();
   active_.merge(store_.take_active());

@@ -10,6 +10,7 @@
 #include "server/broker/tenants/tenant_store.h"
 #include "server/broker/tenants/usage_reports.h"
 #include "server/request/services.h"
+#include "storage/log/files/append_queue.h"
 #include "wire/base/task_group.h"
 
 namespace muir::server {
@@ -46,6 +47,7 @@ class TenantUpkeep {
   Task<void> await_last_report();
   Task<void> create_topic();
   Task<void> apply_configured();
+  Task<void> begin_round();
   Task<void> do_round();
   Task<std::int64_t> mark_of_next_sweeps();
   Task<UsageFigures> sweep(TenantSet::TenantPtr tenant, std::int64_t mark);
@@ -68,6 +70,8 @@ class TenantUpkeep {
   Periodic pauses_;
   TaskGroup following_;
   TaskGroup working_;
+  TaskGroup round_;
+  storage::AppendQueue measurements_;
   LogUsage log_usage_{services_};
   std::map<std::string, FirstSweep> first_sweeps_;  // By deleted tenant.
   TenantFindings swept_;                            // The remains of each deleted tenant on this broker.
