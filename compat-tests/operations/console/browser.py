@@ -19,7 +19,7 @@ from harness.polling import last_result
 SECONDS_MAX = 120.0
 POLL_SECONDS = 0.1
 ELEMENT = "element-6066-11e4-a52e-4f735466cecf"  # The key of an element's id in WebDriver's JSON.
-TAB, ENTER, ESCAPE = "\ue004", "\ue007", "\ue00c"
+BACKSPACE, TAB, ENTER, ESCAPE = "\ue003", "\ue004", "\ue007", "\ue00c"
 FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
          "--disable-component-update", "--disable-sync", "--disable-dev-shm-usage", "--hide-scrollbars", "--no-proxy-server",
          "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]

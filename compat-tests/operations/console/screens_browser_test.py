@@ -19,7 +19,7 @@ from harness.kafka_messages import fetch
 from harness.tenants.described_client import rule
 from harness.registry import ENABLED, avro_record
 from harness.tenants.hosting import Host
-from operations.console.browser import ENTER, TOO_WIDE, Browser, wait_for
+from operations.console.browser import BACKSPACE, ENTER, TOO_WIDE, Browser, wait_for
 from operations.console.three_nodes import ConsoleCluster
 
 SCREENSHOTS, ALL_SCREENSHOTS = os.environ.get("SCREENSHOTS"), os.environ.get("ALL_SCREENSHOTS")
@@ -105,7 +105,8 @@ class LargeCluster(unittest.TestCase):
             browser.find("td a[href='#/topics/orders/groups']", "200")
             browser.fill("[type=search]", "_schemas")
             browser.find("td .badge", "internal")
-            browser.fill("[type=search]", "")
+            browser.press(BACKSPACE * len("_schemas"))  # Clearing the field would send no input event.
+            browser.find("td a[href='#/topics/orders/groups']", "200")
         elif name == "brokers":
             browser.find("td:nth-child(6)", "iB")
             self.assertEqual(sum(int(text.replace(",", "")) for text in browser.texts(".card:first-of-type td:nth-child(5)")),
