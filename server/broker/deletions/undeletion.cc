@@ -19,16 +19,17 @@ struct KeptSurvey {
   std::map<Uuid, std::vector<KeptLog>> logs;
   std::set<NodeId> responding;
 
+  bool all_respond(const Replicas& brokers) const {
+    return std::ranges::all_of(brokers, [this](NodeId broker) { return responding.contains(broker); });
+  }
+
   bool all_respond(const DeletionNote::Partition& noted, const PartitionRegistration* source) const {
-    const auto responds = [this](NodeId broker) { return responding.contains(broker); };
-    return std::ranges::all_of(noted.replicas, responds) &&
-           (source == nullptr || std::ranges::all_of(source->replicas, responds));
+    return all_respond(noted.replicas) && (source == nullptr || all_respond(source->replicas));
   }
 
   // A leader may be alone in knowing of its last removal.  After a change of leaders, any replica may have led.
   bool leaders_respond(const PartitionRegistration& source, bool has_same_leader) const {
-    const auto responds = [this](NodeId broker) { return responding.contains(broker); };
-    return has_same_leader ? responds(source.leader) : std::ranges::all_of(source.replicas, responds);
+    return has_same_leader ? responding.contains(source.leader) : all_respond(source.replicas);
   }
 };
 
