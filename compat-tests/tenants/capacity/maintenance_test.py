@@ -3,12 +3,12 @@
 """What the operator does to a cluster is not held against the limits of a tenant."""
 
 import contextlib
-import os
 import pathlib
 import signal
 import tempfile
 import time
 import unittest
+from collections.abc import Callable
 
 from harness.cluster.cluster import Cluster
 from harness.freezing import freeze
@@ -78,7 +78,8 @@ class Maintenance(unittest.TestCase):
         eventually(lambda: f"the new replicas count: {self.usage()}", self.is_all_counted, pause=0.5)
         self.check_stand_in()
 
-    def test_idle_producers_make_room_while_a_usage_report_waits_for_a_frozen_broker(self) -> None:
+    def add_idle_producers(self) -> Callable[[range], None]:
+        """Fills three quarters of the limit on the first broker.  Returns a function that writes with further producers."""
         self.hosts[0].create("acme", "listeners=ONE", "max.state.bytes=40000")  # Room for 156 producers.
         self.topic("acme__jobs").create({"remote.storage.enable": "false", "segment.bytes": str(1 << 30)})
         client = self.enterContext(contextlib.closing(self.hosts[0].client("ONE")))
@@ -89,12 +90,26 @@ class Maintenance(unittest.TestCase):
 
         write(range(120))
         time.sleep(IDLE_SECONDS)
-        pid = self.hosts[2].broker.process.pid
-        freeze(pid)
-        self.addCleanup(os.kill, pid, signal.SIGCONT)
+        return write
+
+    def freeze(self, host: Host) -> None:
+        freeze(host.broker.process.pid)
+        self.addCleanup(host.broker.process.send_signal, signal.SIGCONT)
+
+    def test_idle_producers_make_room_while_a_usage_report_waits_for_a_frozen_broker(self) -> None:
+        write = self.add_idle_producers()
+        self.freeze(self.hosts[2])
         write(range(120, 121))
         time.sleep(1.5)  # The next report has begun by then.
         write(range(121, 200))
+
+    def test_idle_producers_make_room_on_a_stopping_broker_that_waits_for_the_controller(self) -> None:
+        write = self.add_idle_producers()
+        for host in self.hosts[1:]:
+            self.freeze(host)
+        self.hosts[0].broker.process.terminate()
+        time.sleep(0.5)  # The shutdown has begun by then.
+        write(range(120, 200))
 
     def check_stand_in(self) -> None:
         """A broker has room for more groups while another one is stopped."""

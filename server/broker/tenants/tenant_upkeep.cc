@@ -112,12 +112,22 @@ Task<void> TenantUpkeep::run() {
   is_ready_ = true;
   const auto round = [this] { return begin_round(); };
   co_await pauses_.run(kRoundInterval, kRoundInterval, round);
+  TaskGroup measuring;
+  measuring.spawn("measure while stopping", measure_while_stopping());
   co_await round_.close();
   co_await report_at_stop();
   has_reported_at_stop_ = true;
   co_await store_.history().store_before_stop();
-  while (has_clients_) co_await sleep_until(services_.clock.now() + kPollInterval);
+  co_await measuring.close();
   co_await report_at_stop();
+}
+
+// Ends when the broker has no clients any more.
+Task<void> TenantUpkeep::measure_while_stopping() {
+  while (has_clients_) {
+    if (services_.tenants->take_wish_for_measurement()) co_await measure_logs();
+    co_await sleep_until(services_.clock.now() + kPollInterval);
+  }
 }
 
 Task<void> TenantUpkeep::report_at_stop() {

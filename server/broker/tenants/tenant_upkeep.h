@@ -43,6 +43,7 @@ class TenantUpkeep {
 
   Task<void> run();
   Task<void> erase_old_secrets();
+  Task<void> measure_while_stopping();
   Task<void> report_at_stop();
   Task<void> await_last_report();
   Task<void> create_topic();
