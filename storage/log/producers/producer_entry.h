@@ -15,9 +15,9 @@ namespace muir::storage {
 // One batch that an idempotent producer wrote: enough to recognise it when it is sent again.
 struct BatchMetadata {
   std::int32_t last_sequence = wire::kNoSequence;
-  Offset last_offset = kNoOffset;
   std::int32_t offset_delta = 0;  // last_offset - first_offset.
-  std::int64_t timestamp = -1;    // The batch's max timestamp.
+  Offset last_offset = kNoOffset;
+  std::int64_t timestamp = -1;  // The batch's max timestamp.
 
   std::int32_t first_sequence() const;
   Offset first_offset() const { return last_offset + -std::int64_t{offset_delta}; }
@@ -64,5 +64,8 @@ struct ProducerEntry {
   std::array<BatchMetadata, kBatchesKept> batches_;
   std::uint8_t batch_count_ = 0;
 };
+
+// docs/operate/capacity.md promises 256 bytes for each producer.  The hash table and the allocator add up to 80.
+static_assert(sizeof(ProducerEntry) <= 176);
 
 }  // namespace muir::storage

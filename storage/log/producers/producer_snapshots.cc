@@ -41,7 +41,7 @@ ProducerEntry decode_entry(const std::byte* at) {
   if (txn_first_offset.value >= 0) entry.current_txn_first_offset = txn_first_offset;
   // Of the last five batches the snapshot keeps the last.
   if (last_offset.value >= 0)
-    entry.add_batch(epoch, {load_big_endian<std::int32_t>(at + 10), last_offset, load_big_endian<std::int32_t>(at + 22),
+    entry.add_batch(epoch, {load_big_endian<std::int32_t>(at + 10), load_big_endian<std::int32_t>(at + 22), last_offset,
                             timestamp});
   return entry;
 }

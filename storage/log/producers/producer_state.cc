@@ -71,7 +71,7 @@ Result<void> ProducerChanges::add_data(Change& change, const BatchHeader& batch)
   if (after.current_txn_first_offset && !batch.is_transactional() && origin_ != AppendOrigin::replication)
     return Errc::invalid_txn_state;
   after.add_batch(batch.producer_epoch,
-                  {batch.last_sequence(), batch.last_offset(), batch.last_offset_delta, batch.max_timestamp});
+                  {batch.last_sequence(), batch.last_offset_delta, batch.last_offset(), batch.max_timestamp});
   if (!after.current_txn_first_offset && batch.is_transactional()) {
     after.current_txn_first_offset = batch.base_offset;
     started_.push_back({batch.producer_id, batch.base_offset});

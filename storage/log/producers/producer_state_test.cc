@@ -104,7 +104,7 @@ TEST(ProducerSnapshot, GivesBackWhatAFileCanHold) {
   ProducerState state;
   ProducerEntry entry;
   entry.producer_id = ProducerId{0x1122};
-  entry.add_batch(3, {9, Offset{100}, 4, 1234});
+  entry.add_batch(3, {9, 4, Offset{100}, 1234});
   entry.coordinator_epoch = 2;
   entry.current_txn_first_offset = Offset{90};
   state.load(entry, 0, 1000);

@@ -49,8 +49,8 @@ void decode_batches(ByteView bytes, std::vector<ProducerEntry>& producers) {
   for (; !bytes.empty(); bytes = bytes.subspan(kPointBatchBytes))
     batches.emplace(
         load_big_endian<std::int64_t>(bytes.data()),
-        BatchMetadata{load_big_endian<std::int32_t>(&bytes[8]), Offset{load_big_endian<std::int64_t>(&bytes[12])},
-                      load_big_endian<std::int32_t>(&bytes[20]), load_big_endian<std::int64_t>(&bytes[24])});
+        BatchMetadata{load_big_endian<std::int32_t>(&bytes[8]), load_big_endian<std::int32_t>(&bytes[20]),
+                      Offset{load_big_endian<std::int64_t>(&bytes[12])}, load_big_endian<std::int64_t>(&bytes[24])});
   for (ProducerEntry& entry : producers) {
     const ProducerEntry stored = std::exchange(entry, {});
     for (auto [batch, end] = batches.equal_range(stored.producer_id.value); batch != end; batch = batches.erase(batch))
