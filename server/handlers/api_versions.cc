@@ -4,6 +4,7 @@
 #include "server/kraft/channel/node_services.h"
 #include "server/metadata/image/supported_features.h"
 #include "server/metadata/publishing/metadata_cache.h"
+#include "server/request/client_software.h"
 #include "server/request/login/sasl_authentication.h"
 #include "server/request/login/sasl_session.h"
 #include "server/request/serve.h"
@@ -17,14 +18,6 @@ namespace muir::server::api_versions_handler {
 namespace {
 
 using Response = wire::ApiVersionsResponse;
-
-bool is_letter_or_digit(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9'); }
-
-// Returns whether the name has only letters and digits, and dashes and dots between them (KIP-511).
-bool is_software_name(std::string_view name) {
-  if (name.empty() || !is_letter_or_digit(name.front()) || !is_letter_or_digit(name.back())) return false;
-  return std::ranges::all_of(name, [](char c) { return is_letter_or_digit(c) || c == '-' || c == '.'; });
-}
 
 // Returns whether the request is valid.  It names both the cluster and the node that the client expects, or neither
 // (KIP-1242).
@@ -143,10 +136,7 @@ Task<Response> handle(RequestContext& ctx, const wire::ApiVersionsRequest& reque
     response.error_code = wire::ErrorCode::INVALID_REQUEST;
     co_return response;
   }
-  if (ctx.api_version >= 3) {
-    ctx.session().client_software_name = request.client_software_name;
-    ctx.session().client_software_version = request.client_software_version;
-  }
+  note_software(ctx.session(), request.client_software_name, request.client_software_version);
   if (is_misdirected(ctx, request)) {
     response.error_code = wire::ErrorCode::REBOOTSTRAP_REQUIRED;
     co_return response;

@@ -36,6 +36,14 @@ Task<wire::SaslAuthenticateResponse> handle(RequestContext& ctx, const wire::Sas
   co_return response;
 }
 
-Api api() { return make_api<handle>(Listeners::all); }
+Task<Result<PendingResponse>> begin_step(RequestContext& ctx, ByteView body) {
+  co_return finish_login_request(ctx, serve<handle>(ctx, body));
+}
+
+Api api() {
+  Api row = make_api<handle>(Listeners::all);
+  row.begin = begin_step;
+  return row;
+}
 
 }  // namespace muir::server::sasl_authenticate_handler

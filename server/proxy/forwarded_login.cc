@@ -5,6 +5,7 @@
 #include "server/proxy/proxied_client.h"
 #include "server/proxy/proxy_services.h"
 #include "server/request/encode_response.h"
+#include "server/request/login/sasl_authentication.h"
 #include "server/request/tenancy.h"
 #include "wire/codec/reader.h"
 #include "wire/schema/sasl_authenticate_request.h"
@@ -109,7 +110,8 @@ Task<Result<EncodedResponse>> forward_login(RequestContext& ctx, ProxiedClient& 
 
 Task<Result<PendingResponse>> begin_login(RequestContext& ctx, ByteView body) {
   ProxiedClient& client = ProxiedClient::of(ctx);
-  if (client.route()->settings.passes_credentials) co_return forward_login(ctx, client, body);
+  if (client.route()->settings.passes_credentials)
+    co_return finish_login_request(ctx, forward_login(ctx, client, body));
   const Api* const of_broker =
       ctx.services().get<ProxyServices>().broker_apis.find(static_cast<std::int16_t>(ctx.api_key));
   co_return co_await of_broker->begin(ctx, body);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/proxy/proxied_client.h"
+#include "server/request/client_software.h"
 #include "server/request/encode_response.h"
 #include "server/request/login/sasl_authentication.h"
 #include "server/request/login/sasl_session.h"
@@ -117,7 +118,7 @@ Task<Result<EncodedResponse>> serve_versions(RequestContext& ctx, ProxiedClient&
   Request request;
   wire::Reader reader(body, ctx.decoded_bytes_max());
   if (const auto decoded = decode(reader, ctx.api_version, request); !decoded) co_return decoded.error();
-  client.note_software(request.client_software_name);
+  note_software(session, request.client_software_name, request.client_software_version);
   const ErrorCode error = check_expected_node(session, client, request);
   if (error != ErrorCode::NONE) co_return refuse(ctx, error);
   co_return co_await forward(ctx, client, request);

@@ -6,6 +6,7 @@
 #include "auth/sasl/scram_message.h"
 #include "server/proxy/known_versions.h"
 #include "server/proxy/proxy_services.h"
+#include "server/request/client_software.h"
 #include "server/request/old_clients.h"
 #include "server/request/tenant_field.h"
 #include "server/runtime/log.h"
@@ -84,16 +85,11 @@ void ProxiedClient::client_closed() {
   close_upstream();
 }
 
-// Bindings report their own names, such as confluent-kafka-go or rust-rdkafka.
-void ProxiedClient::note_software(std::string_view name) {
-  is_librdkafka_ |= name.find("rdkafka") != std::string_view::npos || name.starts_with("confluent-kafka-");
-}
-
 // librdkafka discards its brokers when all its connections close, and send_offsets_to_transaction() then waits for ever
 // for the discarded coordinator.  So that connection stays open.  Other clients must negotiate versions again, because
 // they may turn to version 2 of transactions.
 bool ProxiedClient::survives_turn() const {
-  return is_librdkafka_ && sends_transactional_offsets_ && connection_ && !turned_ && !has_ended_ &&
+  return uses_librdkafka(session_) && sends_transactional_offsets_ && connection_ && !turned_ && !has_ended_ &&
          !silent_write_at_ && own_dials_.empty() && !route_->settings.passes_credentials;
 }
 

@@ -73,7 +73,6 @@ class ProxiedClient final : public ProxySession, private SwitchGate::GateClient 
   void write_began();
   void write_ended(bool is_resolved);
   void note_silent_write() { silent_write_at_ = services_.clock.now(); }
-  void note_software(std::string_view name);
   // Called when a request ends.  So the writes include those that were in flight when a switch began to watch.
   void note_activity(RequestActivity& activity);
   // For a client that passes its credentials through.  The mechanism is followed by its messages.
@@ -114,7 +113,6 @@ class ProxiedClient final : public ProxySession, private SwitchGate::GateClient 
   std::unique_ptr<VersionsRequest> unsent_versions_;
 
   bool has_dialed_ = false;  // Since the last turn that it has survived.
-  bool is_librdkafka_ = false;
   bool sends_transactional_offsets_ = false;
   std::uint32_t turns_ = 0;
   std::int32_t requests_ = 0;  // In progress, the waiting ones included.

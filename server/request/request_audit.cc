@@ -6,15 +6,14 @@
 
 #include <fmt/format.h>
 
+#include "server/request/encode_response.h"
 #include "server/request/large_request.h"
 #include "server/request/requested_changes.h"
 #include "server/request/services.h"
 #include "server/tenancy/audit/audit_log.h"
 #include "server/tenancy/tenant/tenant_cache.h"
 #include "server/tenancy/tenant/tenant_session.h"
-#include "wire/codec/reader.h"
 #include "wire/schema/registry.h"
-#include "wire/schema/response_header.h"
 
 namespace muir::server {
 namespace {
@@ -29,15 +28,6 @@ AuditActor actor_of(RequestContext& ctx) {
 // Returns null unless the client is one of the operator, and the tenants are known.
 const TenantSet* tenants_of_staff(RequestContext& ctx) {
   return is_staff(ctx) ? ctx.services().tenants->current() : nullptr;
-}
-
-std::optional<ByteView> body_of_response(const RequestContext& ctx, const Result<EncodedResponse>& response) {
-  const auto header_version = wire::response_header_version(ctx.api_key, ctx.api_version);
-  if (!response || response->is_silent || !header_version) return std::nullopt;
-  wire::Reader reader(response->writer.bytes());
-  wire::ResponseHeader header;
-  if (!decode(reader, *header_version, header)) return std::nullopt;
-  return response->writer.bytes().last(reader.remaining());
 }
 
 // A change that has timed out may still be made.

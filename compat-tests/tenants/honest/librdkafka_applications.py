@@ -18,9 +18,8 @@ from confluent_kafka import Consumer, KafkaError, Message, Producer
 
 RECORD_BYTES, JOB_RECORD_BYTES = 20_000, 100
 EVENTS_PER_SECOND, JOBS_PER_SECOND, JOBS_AT_ONCE = 15, 0.85, 3
-# librdkafka calls the error callback for each connection that it has lost, and connects again.  The last one is a login
-# that has to be repeated, because the issuer is down and the broker does not have the token's key yet.
-NOTICES = {"_TRANSPORT", "_ALL_BROKERS_DOWN", "_TIMED_OUT", "NETWORK_EXCEPTION"}
+# librdkafka calls the error callback for each connection that it has lost, and connects again.
+NOTICES = {"_TRANSPORT", "_ALL_BROKERS_DOWN", "_TIMED_OUT"}
 SCRAM, OAUTH = (json.loads(pathlib.Path(path).read_text()) for path in sys.argv[1:3])
 stop_writing = threading.Event()
 
@@ -38,7 +37,7 @@ def report_record(application: str, event: str, error: KafkaError | None, messag
 
 def settings_of(application: str, settings: dict[str, Any]) -> dict[str, Any]:
     def on_error(error: KafkaError) -> None:
-        # A stopping broker closes the connections that are authenticating, as Kafka does.
+        # A broker closes a connection that is authenticating when it stops, or when it cannot get the issuer's keys.
         is_lost_in_login = error.name() == "_AUTHENTICATION" and "Local: Broker transport failure" in error.str()
         if error.fatal() or not (error.name() in NOTICES or is_lost_in_login):
             report(application, "error", error)

@@ -14,6 +14,8 @@
 #include "server/config/listeners/sasl_plain_verifier.h"
 #include "server/metadata/publishing/metadata_cache.h"
 #include "server/request/client_proof.h"
+#include "server/request/client_software.h"
+#include "server/request/encode_response.h"
 #include "server/request/login/issuer_keys.h"
 #include "server/request/login/sasl_session.h"
 #include "server/request/login/scram_lookup.h"
@@ -314,6 +316,15 @@ Task<SaslOutcome> authenticate(Services& services, Session& session, ByteView to
   log_debug("Authenticated", field("client", session.client()), field("principal", principal.to_string()),
             tenant_field(session), field("mechanism", session.sasl->mechanism()));
   co_return outcome;
+}
+
+PendingResponse finish_login_request(RequestContext& ctx, PendingResponse pending) {
+  auto response = co_await pending;
+  const auto body = body_of_response(ctx, response);
+  if (!body || !uses_librdkafka(ctx.session())) co_return response;
+  const auto error = static_cast<wire::ErrorCode>(wire::Reader(*body).read_int16());
+  if (error == wire::ErrorCode::NETWORK_EXCEPTION) response->is_silent = ctx.session().is_closed = true;
+  co_return response;
 }
 
 }  // namespace muir::server

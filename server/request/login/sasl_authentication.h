@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "auth/sasl/exchange.h"
+#include "server/request/api_table.h"
 #include "server/request/session.h"
 #include "wire/base/bytes.h"
 #include "wire/base/task.h"
@@ -38,5 +39,10 @@ Task<SaslOutcome> authenticate(Services& services, Session& session, ByteView to
 // Delays and closes the session in the same way for a failure that is not caused by a token.  The session is closed
 // after the response.
 Task<void> fail_authentication(Session& session, std::string reason);
+
+// Returns the response to SaslHandshake or SaslAuthenticate, but closes the connection of librdkafka instead of sending
+// NETWORK_EXCEPTION.  librdkafka fails all its waiting requests with that code, which is fatal for some consumers.
+// After a lost connection it repeats them.
+PendingResponse finish_login_request(RequestContext& ctx, PendingResponse pending);
 
 }  // namespace muir::server

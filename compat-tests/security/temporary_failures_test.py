@@ -1,0 +1,77 @@
+#!/usr/bin/env python3
+# test compat/temporary-login-failures tier=deep seconds=200
+"""A temporary failure of authentication closes the connection of librdkafka.  Other clients get NETWORK_EXCEPTION."""
+
+import pathlib
+import subprocess
+import tempfile
+import unittest
+
+from harness.broker_process import Broker, die_with_parent
+from harness.commands import kcat
+from harness.polling import SECONDS_MAX, eventually
+from harness.proxy_process import Proxy
+from harness.raw_connection import RawConnection
+from harness.schema_client import try_call
+from harness.security.raw_login import NETWORK_EXCEPTION, SASL_AUTHENTICATION_FAILED, log_in
+from security.directory import add_to_sasldb
+
+USER, PASSWORD = "carol", "secret"
+LIBRDKAFKA = [("librdkafka", "2.0.2"), ("confluent-kafka-go", "2.3.0"), ("waterdrop", "v2.7.0-rdkafka-ruby-v0.15.1")]
+OTHERS = [("apache-kafka-java", "4.4.0"), ("muir", "1"), ("sarama", "1.43")]
+CLOSED = None
+
+
+class TemporaryFailures(unittest.TestCase):
+    def setUp(self) -> None:
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="temporary-failures-")))
+        self.users = folder / "sasldb"
+        add_to_sasldb(self.users, USER, PASSWORD)
+        settings = {"sasl.enabled.mechanisms": "PLAIN", "muir.sasl.plain.verifier": "sasldb", "muir.sasl.plain.verifier.path": self.users,
+                    "connection.failed.authentication.delay.ms": 0, "connections.max.reauth.ms": 3_600_000, "muir.shards": 2}
+        listeners = {"LOGIN": "SASL_PLAINTEXT"}
+        self.broker = self.enterContext(Broker(folder / "broker", "muir", settings, listeners=listeners))
+        login = self.broker.addresses["LOGIN"]
+        passthrough = {"muir.proxy.credentials": "passthrough", "muir.proxy.upstream.security.protocol": "SASL_PLAINTEXT"}
+        proxies = [Proxy(folder / "checks", self.broker.address, settings, listeners),
+                   Proxy(folder / "passes", login, passthrough, listeners)]
+        self.addresses = [login, *(self.enterContext(proxy).address for proxy in proxies)]
+
+    def connect(self, address: str, software: tuple[str, str]) -> RawConnection:
+        connection = self.enterContext(RawConnection(address, SECONDS_MAX))
+        response = try_call(connection, "ApiVersions", 3, client_software_name=software[0], client_software_version=software[1])
+        self.assertEqual(response.error_number, 0)
+        return connection
+
+    def error_of(self, connection: RawConnection, password: str = PASSWORD) -> int | None:
+        response = log_in(connection, "PLAIN", USER, password)
+        return response[0] if response else CLOSED
+
+    def test_only_librdkafka_gets_no_response(self) -> None:
+        clients = [(address, software) for address in self.addresses for software in LIBRDKAFKA + OTHERS]
+        renewing = {client: self.connect(*client) for client in clients}
+        for client in clients:
+            self.assertEqual(self.error_of(renewing[client]), 0, client)
+            self.assertEqual(self.error_of(self.connect(*client), "wrong"), SASL_AUTHENTICATION_FAILED, client)
+        self.users.unlink()
+        for client in clients:
+            expected = CLOSED if client[1] in LIBRDKAFKA else NETWORK_EXCEPTION
+            self.assertEqual([self.error_of(self.connect(*client)), self.error_of(renewing[client])], [expected] * 2, client)
+
+    def test_librdkafka_sees_a_lost_connection_and_writes_its_record_later(self) -> None:
+        login = ["-Xsecurity.protocol=SASL_PLAINTEXT", "-Xsasl.mechanism=PLAIN", f"-Xsasl.username={USER}", f"-Xsasl.password={PASSWORD}"]
+        for number, address in enumerate(self.addresses):
+            moved, log = self.users.rename(self.users.with_name("moved")), self.users.with_name(f"kcat-{number}.log")
+            writer = self.enterContext(subprocess.Popen(
+                ["kcat", "-P", "-E", "-b", address, "-t", "orders", *login], stdin=subprocess.PIPE, text=True,
+                stderr=self.enterContext(log.open("w")), preexec_fn=die_with_parent))
+            self.addCleanup(writer.kill)
+            eventually(log.read_text, lambda log=log: "Disconnected" in log.read_text())
+            moved.rename(self.users)
+            writer.communicate(address, SECONDS_MAX)
+            self.assertNotIn("unavailable", log.read_text())
+        self.assertEqual(kcat(self.broker.address, "-C", "-e", "-t", "orders").split(), self.addresses)
+
+
+if __name__ == "__main__":
+    unittest.main()
