@@ -18,7 +18,7 @@ from security.directory import add_to_sasldb
 
 USER, PASSWORD = "carol", "secret"
 LIBRDKAFKA = [("librdkafka", "2.0.2"), ("confluent-kafka-go", "2.3.0"), ("waterdrop", "v2.7.0-rdkafka-ruby-v0.15.1")]
-OTHERS = [("apache-kafka-java", "4.4.0"), ("muir", "1"), ("sarama", "1.43")]
+OTHERS = [("apache-kafka-java", "3.9.0"), ("muir", "1"), ("sarama", "1.43")]
 CLOSED = None
 
 
