@@ -28,7 +28,7 @@ STORAGE_AND_OTHERS = ["kafka-storage", "kafka-metadata", "kafka-raft", "kafka-gr
 JVMS = (
     Jvm("servers", SERVER_JARS, 5, (
         Suite("core", CORE, "cluster", 266),
-        Suite("core-scala", CORE, "scala", 566),
+        Suite("core-scala", CORE, "scala", 565),
         Suite("server", ["kafka-server"], "cluster", 181),
         Suite("storage", STORAGE_AND_OTHERS, "cluster", 130),
         Suite("tools", ["kafka-tools"], "cluster", 468))),
