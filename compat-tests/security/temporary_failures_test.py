@@ -2,13 +2,15 @@
 # test compat/temporary-login-failures tier=deep seconds=200
 """A temporary failure of authentication closes the connection of librdkafka.  Other clients get NETWORK_EXCEPTION."""
 
+import json
 import pathlib
+import re
 import subprocess
 import tempfile
 import unittest
 
 from harness.broker_process import Broker, die_with_parent
-from harness.commands import kcat
+from harness.commands import kcat, must_muir
 from harness.polling import SECONDS_MAX, eventually
 from harness.proxy_process import Proxy
 from harness.raw_connection import RawConnection
@@ -22,7 +24,19 @@ OTHERS = [("apache-kafka-java", "3.9.0"), ("muir", "1"), ("sarama", "1.43")]
 CLOSED = None
 
 
-class TemporaryFailures(unittest.TestCase):
+class LoginCase(unittest.TestCase):
+    def connect(self, address: str, software: tuple[str, str]) -> RawConnection:
+        connection = self.enterContext(RawConnection(address, SECONDS_MAX))
+        response = try_call(connection, "ApiVersions", 3, client_software_name=software[0], client_software_version=software[1])
+        self.assertEqual(response.error_number, 0)
+        return connection
+
+    def error_of(self, connection: RawConnection, password: str = PASSWORD) -> int | None:
+        response = log_in(connection, "PLAIN", USER, password)
+        return response[0] if response else CLOSED
+
+
+class MissingPasswordFile(LoginCase):
     def setUp(self) -> None:
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="temporary-failures-")))
         self.users = folder / "sasldb"
@@ -36,16 +50,6 @@ class TemporaryFailures(unittest.TestCase):
         proxies = [Proxy(folder / "checks", self.broker.address, settings, listeners),
                    Proxy(folder / "passes", login, passthrough, listeners)]
         self.addresses = [login, *(self.enterContext(proxy).address for proxy in proxies)]
-
-    def connect(self, address: str, software: tuple[str, str]) -> RawConnection:
-        connection = self.enterContext(RawConnection(address, SECONDS_MAX))
-        response = try_call(connection, "ApiVersions", 3, client_software_name=software[0], client_software_version=software[1])
-        self.assertEqual(response.error_number, 0)
-        return connection
-
-    def error_of(self, connection: RawConnection, password: str = PASSWORD) -> int | None:
-        response = log_in(connection, "PLAIN", USER, password)
-        return response[0] if response else CLOSED
 
     def test_only_librdkafka_gets_no_response(self) -> None:
         clients = [(address, software) for address in self.addresses for software in LIBRDKAFKA + OTHERS]
@@ -71,6 +75,34 @@ class TemporaryFailures(unittest.TestCase):
             writer.communicate(address, SECONDS_MAX)
             self.assertNotIn("unavailable", log.read_text())
         self.assertEqual(kcat(self.broker.address, "-C", "-e", "-t", "orders").split(), self.addresses)
+
+
+class TenantAtItsLimit(LoginCase):
+    def setUp(self) -> None:
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="temporary-failures-")))
+        users = f'org.apache.kafka.common.security.plain.PlainLoginModule required user_{USER}="{PASSWORD}";'
+        settings = {"sasl.enabled.mechanisms": "PLAIN", "muir.tenants.listeners": "SMALL", "muir.shards": 2,
+                    **{f"listener.name.{name}.plain.sasl.jaas.config": users for name in ("small", "login")}}
+        listeners = {"SMALL": "SASL_PLAINTEXT", "LOGIN": "SASL_PLAINTEXT"}
+        broker = self.enterContext(Broker(folder / "broker", "muir", settings, listeners=listeners))
+        must_muir("tenant", "create", "small", "--set=listeners=SMALL", "--set=max.connections=1", "-b", broker.address)
+        settings |= {"muir.tenant.small.listeners": "SMALL", "muir.tenant.small.secret": "s" * 32, "muir.tenant.small.max.connections": 1}
+        passthrough = {"muir.proxy.credentials": "passthrough", "muir.proxy.upstream.security.protocol": "SASL_PLAINTEXT"}
+        self.checking = self.enterContext(Proxy(folder / "checks", broker.address, settings, listeners | {"LOGIN": "PLAINTEXT"}))
+        passing = self.enterContext(Proxy(folder / "passes", broker.addresses["LOGIN"], settings | passthrough, listeners))
+        self.logs = {broker.addresses["SMALL"]: broker.log, self.checking.address: self.checking.log, passing.address: passing.log}
+
+    def test_librdkafka_gets_no_response_and_the_log_has_the_cause(self) -> None:
+        for address, log in self.logs.items():
+            self.assertEqual(self.error_of(self.connect(address, LIBRDKAFKA[0])), 0, address)
+            self.assertEqual(self.error_of(self.connect(address, LIBRDKAFKA[0])), CLOSED, address)
+            eventually(log.read_text, lambda log=log: re.search("Failed authentication.*limit of connections", log.read_text()))
+            self.assertEqual(self.error_of(self.connect(address, OTHERS[0])), NETWORK_EXCEPTION, address)
+
+    def test_a_proxy_lists_the_software_of_a_client(self) -> None:
+        self.assertEqual(self.error_of(self.connect(self.checking.address, LIBRDKAFKA[0])), 0)
+        listed = must_muir("connection", "list", "--tenant", "small", "--output", "json", "-b", self.checking.address_of("LOGIN"))
+        self.assertEqual([one["software"] for one in json.loads(listed)["connections"]], ["librdkafka 2.0.2"])
 
 
 if __name__ == "__main__":

@@ -28,6 +28,7 @@ std::string_view note_success(RequestContext& ctx) {
 }
 
 Result<EncodedResponse> refuse_login(RequestContext& ctx, std::string_view why) {
+  ProxiedClient::of(ctx).log_failure("Failed authentication", node_error(NodeErrc::login_failed, std::string(why)));
   wire::SaslAuthenticateResponse response;
   response.error_code =
       is_temporary_refusal(why) ? ErrorCode::NETWORK_EXCEPTION : ErrorCode::SASL_AUTHENTICATION_FAILED;
