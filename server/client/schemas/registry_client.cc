@@ -1,5 +1,6 @@
 #include "server/client/schemas/registry_client.h"
 
+#include <boost/json/serialize.hpp>
 #include <boost/url/encode.hpp>
 #include <boost/url/rfc/unreserved_chars.hpp>
 #include <fmt/format.h>
