@@ -96,7 +96,7 @@ class TenantAtItsLimit(LoginCase):
         for address, log in self.logs.items():
             self.assertEqual(self.error_of(self.connect(address, LIBRDKAFKA[0])), 0, address)
             self.assertEqual(self.error_of(self.connect(address, LIBRDKAFKA[0])), CLOSED, address)
-            eventually(log.read_text, lambda log=log: re.search("Failed authentication.*limit of connections", log.read_text()))
+            eventually(log.read_text, lambda log=log: re.search("Failed authentication.*max.connections", log.read_text()))
             self.assertEqual(self.error_of(self.connect(address, OTHERS[0])), NETWORK_EXCEPTION, address)
 
     def test_a_proxy_lists_the_software_of_a_client(self) -> None:

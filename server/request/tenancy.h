@@ -17,7 +17,8 @@ inline constexpr std::string_view kNotOfThisTenant = "the principal does not bel
 inline constexpr std::string_view kNotInNetworks = "the client's address is not in the networks of the tenant";
 inline constexpr std::string_view kTenantsNotLoaded = "the tenants are not loaded yet";
 inline constexpr std::string_view kSecurityChanged = "The security settings have changed. Connect again.";
-inline constexpr std::string_view kTooManyConnections = "This cluster has reached its limit of connections.";
+inline constexpr std::string_view kTooManyConnections =
+    "This cluster has reached its limit of connections. See max.connections.";
 
 // Returns whether the same client may be admitted when it tries again.
 inline bool is_temporary_refusal(std::string_view why) {

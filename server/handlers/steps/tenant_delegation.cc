@@ -6,6 +6,7 @@
 #include "server/metadata/image/metadata_image.h"
 #include "server/request/client_proof.h"
 #include "server/request/services.h"
+#include "server/request/tenancy.h"
 #include "server/tenancy/tenant/tenant_cache.h"
 #include "server/tenancy/tenant/tenant_session.h"
 
@@ -27,7 +28,7 @@ ApiError delegate_connection(RequestContext& ctx, const TenantDelegation& to) {
   if (!password || (!to.password_id.empty() && to.password_id != password->id))
     return {ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "The password of the user has changed."};
   if (!tenancy->count_connection(*tenancy->tenant, false))
-    return {ErrorCode::POLICY_VIOLATION, "This cluster has reached its limit of connections."};
+    return {ErrorCode::POLICY_VIOLATION, std::string(kTooManyConnections)};
 
   tenancy->delegated_from = std::make_unique<const TenantSession::Origin>(TenantSession::Origin{
       std::exchange(session.listener_name, to.listener), std::exchange(session.client_host, to.host)});

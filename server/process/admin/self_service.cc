@@ -8,6 +8,7 @@
 #include "server/metadata/image/metadata_image.h"
 #include "server/metadata/image/password_proof.h"
 #include "server/process/admin/tenant_door.h"
+#include "server/request/tenancy.h"
 #include "server/runtime/log.h"
 #include "server/tenancy/audit/audit_log.h"
 #include "server/tenancy/quota/client_quota_manager.h"
@@ -79,8 +80,7 @@ HttpResponse SelfService::respond(const User& user, const HttpRequest& request) 
   if (!turn) return too_many_requests("Too many requests for this cluster are in progress.");
   const auth::Principal principal{"User", user.name};
   const bool is_scrape = request.path.size() == 1 && request.path.front() == "metrics";
-  if (is_scrape && has_all_connections(tenant))
-    return too_many_requests("This cluster has reached its limit of connections.");
+  if (is_scrape && has_all_connections(tenant)) return too_many_requests(kTooManyConnections);
   HttpResponse response = is_scrape ? scrape_(request, tenant, {principal, request.peer}) : call_api(user, request);
   response.held = std::move(turn);  // A client that does not read holds the memory of the response.
   return response;
