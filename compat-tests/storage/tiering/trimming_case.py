@@ -11,6 +11,7 @@ from harness.tiering import EARLIEST, LATEST, METADATA_TOPIC
 from storage.tiering.metadata_records import outgrow, used_partitions
 
 STORED_SEGMENTS = 210  # One batch of the rewrite has 200.
+FAILED_READ = "Failed to read the remote log metadata"
 
 
 class TrimmingCase(TieredCase):
@@ -28,6 +29,7 @@ class TrimmingCase(TieredCase):
     def restart_each_node(self, program: pathlib.Path | None = None) -> None:
         for node in reversed(self.nodes):
             node.stop()
+            self.assertNotIn(FAILED_READ, node.log.read_text())  # Only this tree's program has written that log so far.
             node.program = program
             node.start()
             eventually("all replicas are in sync", lambda address=node.address: [
@@ -36,7 +38,7 @@ class TrimmingCase(TieredCase):
 
     def failed_reads(self) -> list[str]:
         lines = [line for node in self.nodes for line in node.log.read_text().splitlines()]
-        return [line for line in lines if "Failed to read the remote log metadata" in line]
+        return [line for line in lines if FAILED_READ in line]
 
     def check_store(self) -> None:
         node = self.nodes[0]
