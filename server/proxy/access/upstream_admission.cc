@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "server/proxy/access/upstream_lookup.h"
+#include "server/request/services.h"
 #include "wire/base/java_integer.h"
 #include "wire/schema/alter_configs_request.h"
 #include "wire/schema/create_partitions_request.h"
