@@ -39,10 +39,10 @@ class KubernetesTest(ClusterCase):
         apply(manifests)
         kubectl("rollout", "status", f"statefulset/{name}")
 
-    def shell(self, commands: str, **variables: str) -> subprocess.CompletedProcess[str]:
+    def shell(self, commands: str, functions: str = FUNCTIONS, **variables: str) -> subprocess.CompletedProcess[str]:
         """Runs `commands` with the guide's functions.  The shell reads them from its input, where kubectl must leave them."""
         with timed(commands):
-            return subprocess.run(["bash"], input=f"{FUNCTIONS}\n{commands}\nstatus=$?; echo finished; exit $status\n", cwd=self.folder,
+            return subprocess.run(["bash"], input=f"{functions}\n{commands}\nstatus=$?; echo finished; exit $status\n", cwd=self.folder,
                                   env={**os.environ, "MUIR_IMAGE": MUIR_IMAGE, "KAFKA_IMAGE": KAFKA_IMAGE, **variables}, text=True,
                                   stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=3 * SECONDS_MAX, check=False)
 
@@ -74,9 +74,13 @@ class KubernetesTest(ClusterCase):
                 "--env=KAFKA_CREATE_TOPIC_POLICY_CLASS_NAME=com.example.Policy", '--overrides={"spec":{"terminationGracePeriodSeconds":1}}',
                 "--", "sleep", "infinity")
         kubectl("wait", "--for=condition=Ready", "pod/kafka", f"--timeout={SECONDS_MAX}s")
-        done = self.shell("check kafka")
-        self.assertIn("Stops the start:  create.topic.policy.class.name", done.stdout)
-        self.assertNotEqual(done.returncode, 0)
+        check = "muir migrate check --env-config=auto"
+        self.assertIn(check, FUNCTIONS)
+        prints_before_kubectl_attaches = FUNCTIONS.replace(check, f"sh -c '{check}; sleep 5'")
+        for functions in FUNCTIONS, prints_before_kubectl_attaches:
+            done = self.shell("check kafka", functions)
+            self.assertIn("Stops the start:  create.topic.policy.class.name", done.stdout)
+            self.assertNotEqual(done.returncode, 0)
 
     def test_the_guide_stops_if_muir_cluster_wait_fails(self) -> None:
         (self.folder / "client.properties").write_text("security.protocol=UNKNOWN\n")
