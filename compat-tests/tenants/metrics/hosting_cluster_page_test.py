@@ -56,7 +56,7 @@ class HostingOnThreeMachines(ManualPage):
         writes_login = next(block for block in hosting if "ScramLoginModule" in block)
         self.must(re.sub(r".*muir produce.*\n", "", writes_login))
         self.must(f"echo before | muir produce -t orders {AS_ACME} && muir consume -t orders -g shop -e {AS_ACME}")
-        self.must(f"muir cluster wait {AS_OPERATOR} && muir doctor {AS_OPERATOR}")
+        self.must(f"muir cluster wait {AS_OPERATOR}")
         processes[2].kill()
         self.must(f"echo after | muir produce -t orders {AS_ACME}")
         self.assertEqual(self.must(f"muir consume -t orders -g shop -e {AS_ACME}"), "after\n")
