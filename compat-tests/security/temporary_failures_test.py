@@ -15,6 +15,7 @@ from harness.polling import SECONDS_MAX, eventually
 from harness.proxy_process import Proxy
 from harness.raw_connection import RawConnection
 from harness.schema_client import try_call
+from harness.security.logins import PLAIN_MODULE
 from harness.security.raw_login import NETWORK_EXCEPTION, SASL_AUTHENTICATION_FAILED, log_in
 from security.directory import add_to_sasldb
 
@@ -80,7 +81,7 @@ class MissingPasswordFile(LoginCase):
 class TenantAtItsLimit(LoginCase):
     def setUp(self) -> None:
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="temporary-failures-")))
-        users = f'org.apache.kafka.common.security.plain.PlainLoginModule required user_{USER}="{PASSWORD}";'
+        users = f'{PLAIN_MODULE} required user_{USER}="{PASSWORD}";'
         settings = {"sasl.enabled.mechanisms": "PLAIN", "muir.tenants.listeners": "SMALL", "muir.shards": 2,
                     **{f"listener.name.{name}.plain.sasl.jaas.config": users for name in ("small", "login")}}
         listeners = {"SMALL": "SASL_PLAINTEXT", "LOGIN": "SASL_PLAINTEXT"}

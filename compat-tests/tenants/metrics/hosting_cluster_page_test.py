@@ -6,11 +6,10 @@ import re
 import subprocess
 import unittest
 
-from harness.broker_process import die_with_parent
 from harness.paths import ROOT
 from harness.polling import eventually
 from harness.private_machine import be, enter
-from tenants.metrics.manual_page import ManualPage
+from tenants.metrics.manual_page import CODE_BLOCK, ManualPage
 
 NODES = (1, 2, 3)
 AS_ACME = "-b acme.example.com:9094 --command-config acme.properties"
@@ -19,7 +18,7 @@ AS_OPERATOR = "--command-config operator.properties"
 
 def blocks_of(page: str, heading: str) -> list[str]:
     text = (ROOT / "docs" / page).read_text(encoding="utf-8")
-    return re.findall(r"```\w*\n(.*?)```", text[text.index(heading):], re.S)
+    return CODE_BLOCK.findall(text, text.index(heading))
 
 
 class HostingOnThreeMachines(ManualPage):
@@ -29,10 +28,7 @@ class HostingOnThreeMachines(ManualPage):
             settings = settings.replace(usual, own)
         (self.folder / f"{node}.properties").write_text(f"{settings}muir.admin.listener=127.0.0.{node}:9404\nmuir.shards=2\n")
         self.must(format_command.replace("server.properties", f"{node}.properties"))
-        with (self.folder / f"{node}.log").open("wb") as log:
-            process = subprocess.Popen(["muir", "broker", f"{node}.properties"], cwd=self.folder, env=self.environment,
-                                       stdout=log, stderr=log, preexec_fn=die_with_parent)
-        self.addCleanup(process.wait)
+        process = self.launch(f"muir broker {node}.properties", self.folder / f"{node}.log")
         self.addCleanup(process.kill)
         return process
 
