@@ -1,5 +1,7 @@
 #pragma once
 
+#include <algorithm>
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -21,7 +23,14 @@ class File {
   virtual ~File() = default;
 
   // Reads into.size() bytes from `position`; fewer only when the file ends before.
-  virtual Io<std::size_t> read(std::uint64_t position, MutableByteView into) = 0;
+  Io<std::size_t> read(std::uint64_t position, MutableByteView into) {
+    const std::uint64_t left = end() - std::min(position, end());
+    return read_stored(position, into.first(std::min<std::uint64_t>(into.size(), left)));
+  }
+
+  // Makes the file end at `position` for all who hold this object, also if other bytes are written there later.
+  virtual void end_at(std::uint64_t position) { end_ = std::min(position, end()); }
+  std::uint64_t end() const { return end_.load(); }  // The largest number, unless end_at() was called.
 
   // Writes `parts` one behind the other from `position` on, all of them.  After a failure any of the bytes may be
   // there.
@@ -57,6 +66,11 @@ class File {
 
   // For sendfile; -1 where there is none (a disk of a test).
   virtual int native_handle() const = 0;
+
+ private:
+  virtual Io<std::size_t> read_stored(std::uint64_t position, MutableByteView into) = 0;
+
+  std::atomic<std::uint64_t> end_{UINT64_MAX};
 };
 
 using FilePtr = std::shared_ptr<File>;
@@ -66,6 +80,9 @@ struct FileSlice {
   FilePtr file;
   std::uint64_t position = 0;
   std::uint64_t size_bytes = 0;
+
+  // Returns whether its log has been truncated within these bytes.  Whoever uses native_handle() has to check that.
+  bool is_cut() const { return file->end() < position + size_bytes; }
 };
 
 struct FileStatus {

@@ -37,7 +37,7 @@ class DryRunDisk::ChangedFile final : public File {
   const FileStatus& status() const { return status_; }
   const Result<>& may_write() const { return may_write_; }
 
-  Io<std::size_t> read(std::uint64_t position, MutableByteView into) override {
+  Io<std::size_t> read_stored(std::uint64_t position, MutableByteView into) override {
     if (position >= status_.size_bytes) return std::size_t{0};
     into = into.first(std::min<std::uint64_t>(into.size(), status_.size_bytes - position));
     std::ranges::fill(into, std::byte{0});

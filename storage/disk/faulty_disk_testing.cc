@@ -26,7 +26,7 @@ class FaultyDisk::OpenFile final : public File {
  public:
   OpenFile(FaultyDisk& disk, std::shared_ptr<Node> node) : disk_(disk), node_(std::move(node)) {}
 
-  Io<std::size_t> read(std::uint64_t position, MutableByteView into) override {
+  Io<std::size_t> read_stored(std::uint64_t position, MutableByteView into) override {
     if (const auto fault = disk_.next_fault()) return *fault;
     node_->is_resident = true;
     if (position >= node_->now.size() || into.empty()) return std::size_t{0};

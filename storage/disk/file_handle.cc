@@ -14,6 +14,21 @@ Task<Result<void>> FileHandle::rename_to(std::string path) {
   co_return ok();
 }
 
+Task<Result<void>> FileHandle::cut(std::uint64_t size_bytes) {
+  const auto file = co_await get();
+  if (!file) co_return file.error();
+  ended_.remove_if([](const std::weak_ptr<File>& one) { return one.expired(); });
+  const bool is_pinned = file->use_count() > 2;
+  if (is_pinned) ended_.push_front(*file);
+  for (const std::weak_ptr<File>& one : ended_)
+    if (const FilePtr pinned = one.lock()) pinned->end_at(size_bytes);
+  auto done = co_await (*file)->truncate(size_bytes);
+  // A crash must not mix what was cut with what is written there next.
+  if (done) done = co_await (*file)->sync_data();
+  if (done && is_pinned) release();
+  co_return done;
+}
+
 void FileHandle::adopt(FilePtr file) {
   release();
   failure_.reset();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <forward_list>
 #include <memory>
 #include <optional>
 
@@ -23,7 +24,8 @@ class FileHandle {
         path_(std::move(other.path_)),
         mode_(other.mode_),
         failure_(other.failure_),
-        open_(std::move(other.open_)) {
+        open_(std::move(other.open_)),
+        ended_(std::move(other.ended_)) {
     if (open_) open_->handle = this;
   }
   FileHandle& operator=(const FileHandle&) = delete;
@@ -37,6 +39,9 @@ class FileHandle {
 
   // What is open stays open, under the new name.
   Task<Result<void>> rename_to(std::string path);
+
+  // Truncates the file durably.  Those who pin it never get the bytes that are written behind the cut afterwards.
+  Task<Result<void>> cut(std::uint64_t size_bytes);
 
   void adopt(FilePtr file);
   void release();  // Whatever was written.
@@ -60,6 +65,7 @@ class FileHandle {
   OpenMode mode_;
   std::optional<Error> failure_;
   std::unique_ptr<OpenFile> open_;
+  std::forward_list<std::weak_ptr<File>> ended_;  // They were pinned at a cut.
 };
 
 }  // namespace muir::storage

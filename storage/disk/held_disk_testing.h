@@ -61,7 +61,7 @@ class HeldDisk final : public Disk {
   class OpenFile final : public File {
    public:
     OpenFile(HeldDisk& disk, FilePtr file) : disk_(disk), file_(std::move(file)) {}
-    Io<std::size_t> read(std::uint64_t position, MutableByteView into) override {
+    Io<std::size_t> read_stored(std::uint64_t position, MutableByteView into) override {
       if (disk_.is_holding_reads_) return read_later(&disk_, file_, position, into);
       return file_->read(position, into);
     }

@@ -19,7 +19,7 @@ ByteView MemoryFile::bytes_of(const FileSlice& slice) {
   return file == nullptr ? ByteView() : file->bytes().subspan(slice.position, slice.size_bytes);
 }
 
-Io<std::size_t> MemoryFile::read(std::uint64_t position, MutableByteView into) {
+Io<std::size_t> MemoryFile::read_stored(std::uint64_t position, MutableByteView into) {
   const ByteView rest = bytes().subspan(std::min<std::uint64_t>(position, size_bytes_));
   const std::size_t count = std::min(rest.size(), into.size());
   std::copy_n(rest.data(), count, into.data());  // With gcc 12, ranges::copy of a span copies byte by byte.

@@ -17,7 +17,7 @@ class MemoryFile : public File {
   // Returns the content of a slice if its file is a MemoryFile, and else an empty view.
   static ByteView bytes_of(const FileSlice& slice);
 
-  Io<std::size_t> read(std::uint64_t position, MutableByteView into) override;
+  Io<std::size_t> read_stored(std::uint64_t position, MutableByteView into) override;
   Io<> write(std::uint64_t position, std::span<const ByteView> parts) override;
   Io<> sync_data() override { return ok(); }
   bool has_unsynced_writes() const override { return false; }

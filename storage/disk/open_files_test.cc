@@ -156,7 +156,9 @@ class SlowDisk final : public Disk {
   class SlowFile final : public File {
    public:
     SlowFile(SlowDisk& disk, FilePtr file) : disk_(disk), file_(std::move(file)) {}
-    Io<std::size_t> read(std::uint64_t position, MutableByteView into) override { return file_->read(position, into); }
+    Io<std::size_t> read_stored(std::uint64_t position, MutableByteView into) override {
+      return file_->read(position, into);
+    }
     Io<> write(std::uint64_t position, std::span<const ByteView> parts) override {
       return file_->write(position, parts);
     }

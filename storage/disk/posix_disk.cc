@@ -51,7 +51,7 @@ class PosixFile final : public File {
  public:
   explicit PosixFile(OwnedFd fd) : fd_(std::move(fd)) {}
 
-  Io<std::size_t> read(std::uint64_t position, MutableByteView into) override {
+  Io<std::size_t> read_stored(std::uint64_t position, MutableByteView into) override {
     std::size_t done = 0;
     while (done < into.size()) {
       const auto count = uninterrupted([&] {

@@ -287,20 +287,26 @@ TEST(LogFault, AFailedSyncTakesTheLogOfflineForGood) {
   EXPECT_FALSE(bench.read(Offset{0})->empty()) << "reads go on";
 }
 
-TEST(LogFault, ASliceKeepsItsBytesThroughTruncationAndDeletion) {
+TEST(LogFault, ASliceEndsAtTheLowestCutAndOutlivesADeletion) {
   LogBench bench;
   bench.open();
   for (int i = 0; i < 4; ++i) ASSERT_TRUE(bench.append({}));
-  const auto slice = bench.log->reader().read(Offset{0}, 1 << 20, true, Offset{4}).get();
-  ASSERT_TRUE(slice);
-  OwnedBytes before(slice->bytes.size_bytes), after(slice->bytes.size_bytes);
-  ASSERT_TRUE(slice->bytes.file->read(slice->bytes.position, before).get());
+  const FileSlice slice = bench.log->reader().read(Offset{0}, 1 << 20, true, Offset{4}).get()->bytes;
+  const FileSlice first = bench.log->reader().read(Offset{0}, 1 << 20, true, Offset{1}).get()->bytes;
+  OwnedBytes before(slice.size_bytes), after(slice.size_bytes);
+  ASSERT_TRUE(slice.file->read(slice.position, before).get());
 
-  ASSERT_EQ(bench.log->truncator().truncate_to(Offset{1}).run_inline().value(), 3);
-  ASSERT_TRUE(bench.append({.value_bytes = 77}));
+  for (const Offset end : {Offset{3}, Offset{1}}) {
+    ASSERT_TRUE(bench.log->truncator().truncate_to(end).run_inline());
+    ASSERT_TRUE(bench.append({.value_bytes = 777}));
+    ASSERT_TRUE(bench.read(end));
+  }
   ASSERT_TRUE(bench.log->mark_deleted().run_inline());
 
-  EXPECT_EQ(slice->bytes.file->read(slice->bytes.position, after).get().value(), after.size());
+  EXPECT_TRUE(slice.is_cut());
+  EXPECT_FALSE(first.is_cut());
+  after.resize(slice.file->read(slice.position, after).get().value());
+  before.resize(first.size_bytes);
   EXPECT_EQ(before, after);
 }
 

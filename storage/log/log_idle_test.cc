@@ -55,7 +55,7 @@ TEST_F(ManyLogs, HoldNoFileThatNobodyUses) {
   }
 }
 
-TEST_F(ManyLogs, ASliceKeepsItsFileThroughATruncationWhileOthersWantDescriptors) {
+TEST_F(ManyLogs, ASliceGetsNoNewBytesAfterATruncationWhileOthersWantDescriptors) {
   for (int i = 0; i < 3; ++i) ASSERT_TRUE(append(*logs[0]));
   const auto slice = logs[0]->reader().read(Offset{0}, 1 << 20, true, Offset{3}).get();
   ASSERT_TRUE(slice);
@@ -66,7 +66,8 @@ TEST_F(ManyLogs, ASliceKeepsItsFileThroughATruncationWhileOthersWantDescriptors)
   ASSERT_TRUE(logs[0]->truncator().truncate_to(Offset{1}).run_inline());
   ASSERT_TRUE(append(*logs[0]));
 
-  ASSERT_TRUE(slice->bytes.file->read(slice->bytes.position, after).get());
+  after.resize(slice->bytes.file->read(slice->bytes.position, after).get().value());
+  before.resize(before.size() / 3);
   EXPECT_EQ(before, after);
 }
 

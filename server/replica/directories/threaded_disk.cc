@@ -30,11 +30,11 @@ constexpr std::size_t kWrittenAtOnceMax = 512 << 10;  // By a shard: some 100 mi
 
 // These threads wait for disks.  A larger machine has more readers, and devices that serve several at once.
 std::size_t read_threads(std::size_t log_dirs) {
-  const auto per_dir = std::clamp<std::size_t>(usable_processors() / 2, kReadThreadsPerDirMin, kReadThreadsPerDirMax);
+  const auto per_dir = std::clamp<std::size_t>(working_processors() / 2, kReadThreadsPerDirMin, kReadThreadsPerDirMax);
   return std::min(per_dir * std::max<std::size_t>(log_dirs, 1), kReadThreadsMax);
 }
 
-std::size_t aside_threads() { return std::max(1U, usable_processors() / 2); }
+std::size_t aside_threads() { return std::max(1U, working_processors() / 2); }
 
 // On a thread that is no shard's nobody else waits.
 bool may_block() { return Shard::current() == nullptr; }
@@ -167,12 +167,16 @@ class ThreadedFile final : public storage::File, public std::enable_shared_from_
     if (const std::uint64_t bytes = unsynced_bytes_.load(std::memory_order_relaxed)) threads_.discarded(bytes);
   }
 
-  Io<std::size_t> read(std::uint64_t position, MutableByteView into) override {
+  Io<std::size_t> read_stored(std::uint64_t position, MutableByteView into) override {
     if (may_block() || native_handle() < 0) return file_->read(position, into);
     const auto cached = storage::read_cached(native_handle(), position, into);
     if (!cached) return read_on_pool(file_, &pool_, position, into);
     if (*cached >= kLargeReadBytes) return after_yield(*cached);
     return *cached;
+  }
+  void end_at(std::uint64_t position) override {
+    File::end_at(position);
+    file_->end_at(position);  // A read may still wait for the pool.
   }
   Io<> write(std::uint64_t position, std::span<const ByteView> parts) override {
     std::uint64_t bytes = 0;

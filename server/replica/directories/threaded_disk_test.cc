@@ -71,7 +71,7 @@ class GatedDisk final : public storage::Disk {
   class Gated final : public storage::File {
    public:
     Gated(GatedDisk& disk, FilePtr file) : disk_(disk), file_(std::move(file)) {}
-    Io<std::size_t> read(std::uint64_t position, MutableByteView into) override {
+    Io<std::size_t> read_stored(std::uint64_t position, MutableByteView into) override {
       return disk_.pass([&] { return file_->read(position, into).get(); });
     }
     Io<> write(std::uint64_t position, std::span<const ByteView> parts) override {

@@ -202,7 +202,7 @@ Task<std::vector<RemainsKeeper::Entry>> RemainsKeeper::remove_expired_in(std::st
     bool stays = note && !note->has_returned;
     if (!entry.is_kept_log) {
       stays = (note || entry.id.is_zero() || image_->topics.find(entry.id) != nullptr) &&
-              Shard::current()->clock().wall_ms() - entry.time_ms < age_max_ms_;
+              Shard::current()->clock().expiry_ms() - entry.time_ms < age_max_ms_;
     } else if (note) {
       // A topic that has returned under a new name and was deleted again has left copies under its first name.
       const PartitionId partition = LogManager::partition_of(entry.path).partition;

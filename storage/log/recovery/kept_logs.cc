@@ -257,7 +257,7 @@ Task<std::size_t> SegmentKeeper::prepare(std::size_t count) {
   const DeletableSegments anyway(
       log_.segments, former, {log_.log_start_offset, log_.high_watermark, log_.log_end_offset}, RetentionKind::total);
   // Retention stops at the first segment that is too young, and that may be one that is kept or in the store.
-  const std::int64_t now_ms = log_.clock.wall_ms();
+  const std::int64_t now_ms = log_.clock.expiry_ms();
   const bool is_blocked = now_ms - mark->largest_timestamp <= former.retention_ms ||
                           (former.is_tiered && mark->end < log_.segments.first()->base_offset());
   const std::size_t expired = std::min(count, std::max(anyway.by_size(), is_blocked ? 0 : anyway.by_time(now_ms)));

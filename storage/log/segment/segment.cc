@@ -91,6 +91,18 @@ std::int64_t Segment::largest_timestamp() const {
   return max_timestamp_.timestamp >= 0 ? max_timestamp_.timestamp : modified_ms_;
 }
 
+std::int64_t Segment::first_arrival_ms() const {
+  if (first_append_ms_ >= 0) return first_append_ms_;
+  const std::int64_t first = first_batch_timestamp_.value_or(kNoTimestamp);
+  return std::min({first >= 0 ? first : largest_timestamp(), modified_ms_, created_ms_});
+}
+
+bool Segment::is_older_than(std::int64_t age_ms, std::int64_t held_ms, std::int64_t now_ms) const {
+  if (size_bytes_ == 0) return false;
+  const std::int64_t held_for_ms = now_ms - first_arrival_ms(), first = first_batch_timestamp_.value_or(kNoTimestamp);
+  return held_for_ms >= age_ms || (held_for_ms >= held_ms && first >= 0 && now_ms - first >= age_ms);
+}
+
 Task<Result<void>> Segment::load_indexes() {
   const auto offsets = co_await offset_index_.table().load();
   if (!offsets) co_return offsets.error();
@@ -120,6 +132,10 @@ Task<Result<void>> Segment::open_for_append() {
   if (!times) co_return times.error();
   last_indexed_ = size_bytes_;
   verified_.add(size_bytes_, VerifiedRanges::kEverything);  // What comes, comes from this process.
+  co_return co_await load_first_timestamp();
+}
+
+Task<Result<void>> Segment::load_first_timestamp() {
   if (size_bytes_ == 0) co_return ok();
   const auto file = co_await file_.get();
   if (!file) co_return file.error();
@@ -226,6 +242,7 @@ Task<Result<void>> Segment::append(std::span<const ByteView> parts, std::span<co
     position += header.size_bytes;
   }
   fresh_.appended(size_bytes_, now_ms);
+  if (size_bytes_ == 0) first_append_ms_ = now_ms;
   size_bytes_ = position;
   modified_ms_ = now_ms;
   co_return ok();

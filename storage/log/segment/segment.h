@@ -63,6 +63,15 @@ class Segment {
     return now_ms - (largest_timestamp() > now_ms ? modified_ms_ : largest_timestamp());
   }
 
+  // Returns when its first batch arrived.  If that was before the log was opened, it is an estimate by the timestamps.
+  std::int64_t first_arrival_ms() const;
+  // The estimate for a closed segment needs this call.
+  bool knows_first_timestamp() const { return first_batch_timestamp_.has_value(); }
+  Task<Result<void>> load_first_timestamp();
+  // Returns whether its first batch has arrived `age_ms` ago.  A timestamp of that age counts too, from `held_ms`
+  // after the arrival on.
+  bool is_older_than(std::int64_t age_ms, std::int64_t held_ms, std::int64_t now_ms) const;
+
   // Fails with corrupt_index when an index contradicts itself or the log file.
   Task<Result<void>> load_indexes();
   // Makes a loaded segment the active one.
@@ -150,8 +159,8 @@ class Segment {
   // The aborted transactions whose markers are in the segment.
   TransactionIndex& transaction_index() { return transaction_index_; }
 
-  // Drops the batches from the one that contains `offset` on; returns how many bytes that was.  A file that a slice
-  // pins is replaced by a copy: the slice keeps the old one.
+  // Drops the batches from the one that contains `offset` on; returns how many bytes that was.  Slices of them
+  // become short: see FileHandle::cut().
   Task<Result<std::uint32_t>> truncate_to(Offset offset, std::int64_t now_ms);
 
   // Rebuilding, by whoever walks all batches (segment_recovery.h): begin, index every valid one, end where they end.
@@ -181,7 +190,6 @@ class Segment {
   Task<Result<void>> sync_indexes();
   Task<Result<void>> trim();
   Task<Result<void>> cut_file(std::uint32_t size_bytes);
-  Task<Result<void>> replace_by_prefix(FilePtr old, std::uint32_t size_bytes);
   struct ScanStart {
     std::uint32_t position = 0;
     std::optional<Offset> last_offset;  // Of the batch there, as an index entry says.
@@ -214,6 +222,7 @@ class Segment {
   std::int64_t roll_jitter_ms_ = 0;
   std::int64_t created_ms_;
   std::int64_t modified_ms_;
+  std::int64_t first_append_ms_ = -1;
   std::optional<std::int64_t> first_batch_timestamp_;  // Decides, with segment.ms, when to roll.
   OutsideChanges changes_;
 };

@@ -13,11 +13,6 @@ namespace {
 
 constexpr std::size_t kCopyChunkBytes = 1 << 20;
 
-// Named like a file that compaction left unfinished, so Muir and Apache Kafka remove it after a crash.
-std::string prefix_path(const std::string& segment_path) {
-  return segment_path + ".truncated" + std::string(kCleanedSuffix);
-}
-
 Result<std::optional<TimestampOffset>> first_stored_record(ByteView stored, const LogCipher* cipher,
                                                            std::int64_t timestamp, Offset from,
                                                            wire::DecompressionLimits limits) {
@@ -384,30 +379,8 @@ Task<Result<void>> Segment::scan_max_timestamp(std::uint32_t start) {
 
 Task<Result<void>> Segment::cut_file(std::uint32_t size_bytes) {
   if (size_bytes == size_bytes_) co_return ok();
-  const auto opened = co_await file_.get();
-  if (!opened) co_return opened.error();
-  const FilePtr file = *opened;
-  // Held by file_, by `opened` and by `file`: anybody else is a slice.
-  const bool pinned = file.use_count() > 3;
-  bool is_replaced = false;
-  if (pinned) {
-    const auto replaced = co_await replace_by_prefix(file, size_bytes);
-    is_replaced = replaced.has_value();
-    if (!replaced && !is_out_of_space(replaced.error())) co_return replaced.error();
-  }
-  // Without room for the copy the file is cut in place, as Kafka always does it.
-  if (pinned && !is_replaced) {
-    const std::string unfinished = prefix_path(file_.path());
-    const auto removed = co_await disk_.remove(unfinished);
-    if (!removed) co_return removed.error();
-  }
-  if (!is_replaced) {
-    const auto cut = co_await file->truncate(size_bytes);
-    if (!cut) co_return cut.error();
-    // Durable before anything is written there: a crash must not mix what was cut with what came after.
-    const auto synced = co_await file->sync_data();
-    if (!synced) co_return synced.error();
-  }
+  const auto cut = co_await file_.cut(size_bytes);
+  if (!cut) co_return cut;
   size_bytes_ = size_bytes;
   if (size_bytes < resume_position_) resume_position_ = 0;
   co_return ok();
@@ -425,20 +398,6 @@ Task<Result<void>> copy_bytes(FilePtr from, std::uint32_t begin, std::uint32_t e
     if (!written) co_return written.error();
   }
   co_return co_await to->sync_data();
-}
-
-Task<Result<void>> Segment::replace_by_prefix(FilePtr old, std::uint32_t size_bytes) {
-  const std::string temporary = prefix_path(file_.path());
-  const auto copy = co_await disk_.open(temporary, OpenMode::replace);
-  if (!copy) co_return copy.error();
-  const auto copied = co_await copy_bytes(old, 0, size_bytes, *copy);
-  if (!copied) co_return copied;
-  const auto renamed = co_await disk_.rename(temporary, file_.path());
-  if (!renamed) co_return renamed.error();
-  file_.adopt(*copy);
-  const auto named = co_await disk_.sync_directory(directory_);
-  if (!named) co_return Errc::log_offline;  // Whatever the cause: it is too late to cut the old file instead.
-  co_return ok();
 }
 
 }  // namespace muir::storage
