@@ -310,7 +310,8 @@ TEST_F(LogDirMovesTest, AReplicaMovesWithEverythingThatItsLogKnows) {
   EXPECT_EQ(log.leader_epochs().entries().back(), epochs.back());
   const OwnedBytes kept = content(*broker, Offset{3});
   EXPECT_TRUE(std::ranges::equal(kept, ByteView(expected).last(kept.size())));
-  EXPECT_TRUE(broker->append(42, 24).size() > 0) << "a producer that tries again is not written twice";
+  for (int i = 20; i < 25; ++i)
+    EXPECT_TRUE(broker->append(42, i).size() > 0) << "a producer that tries again is not written twice";
   EXPECT_EQ(broker->partition->log().log_end_offset(), Offset{25});
   EXPECT_EQ(count("/a", "-delete"), 1u);
   EXPECT_FALSE(disk.exists("/a/t-0"));

@@ -158,7 +158,7 @@ Task<Result<void>> LogAppender::assign_epoch_start_offset(Epoch epoch, Offset st
 }
 
 void LogAppender::forget_expired_producers() {
-  state_.producers.remove_expired(state_.clock.wall_ms(), state_.config.producer_id_expiration_ms);
+  state_.producers.remove_expired(state_.clock.expiry_ms(), state_.config.producer_id_expiration_ms);
   guards_.remove_expired(state_.clock.wall_ms(), state_.config.producer_id_expiration_ms);
 }
 

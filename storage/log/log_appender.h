@@ -51,6 +51,12 @@ class LogAppender {
   Result<VerificationGuard> begin_verification(const UnverifiedBatch& batch) {
     return guards_.begin(batch, state_.producers, state_.clock.wall_ms());
   }
+  // Takes the producers and verifications of a log with the same batches, which this one replaces.  Its files have only
+  // the last batch of each producer, and a retry may be of any of the last five.
+  void adopt_producers(const LogAppender& replaced) {
+    state_.producers = replaced.state_.producers;
+    guards_ = replaced.guards_;
+  }
   // Removes the producers and verifications that were idle for producer.id.expiration.ms.
   void forget_expired_producers();
   // Removes them earlier, to make room.  An open transaction keeps its producer.

@@ -25,6 +25,9 @@ from protocol.hazard.scripted_producer import (GROUP_KEY, TRANSACTION_KEY, WAIT_
 HERE = pathlib.Path(__file__).resolve().parent
 BOOTSTRAP = os.environ["MUIR_BOOTSTRAP"]
 OUTCOMES = HERE / "version-1-outcomes.txt"
+# In Muir a late copy of a stored batch does not block the next batch: docs/reference/deviations.md#transactions.
+DEVIATIONS = ["Produce.retries.added                 intended late=NONE changed=no errors=- "
+              "records=first-0,first-1,next-0,next-1 offsets=2,-1"]
 RESPONSE_HEADER_BYTES = 5
 # Partitions: where the first transaction begins, where its late request goes, and one that it does not use.
 START, SAME, OTHER = 0, 1, 2
@@ -226,7 +229,8 @@ class LateRequest(unittest.TestCase):
         if os.environ.get("WRITE_OUTCOMES") and os.environ["BROKER_KIND"] == "kafka":
             OUTCOMES.write_text("\n".join([*comments, *lines, ""]), encoding="utf-8")
         else:
-            self.assertEqual("\n".join(lines), "\n".join(recorded[len(comments):]))
+            deviations = {} if os.environ["BROKER_KIND"] == "kafka" else {line.split()[0]: line for line in DEVIATIONS}
+            self.assertEqual("\n".join(lines), "\n".join(deviations.get(line.split()[0], line) for line in recorded[len(comments):]))
 
 
 if __name__ == "__main__":

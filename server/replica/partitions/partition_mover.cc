@@ -43,6 +43,7 @@ Task<Result<std::shared_ptr<storage::Log>>> PartitionMover::promote_future(Futur
     if (!moved) co_return moved.error();
   }
   log->set_config(core_.log->config());
+  log->appender().adopt_producers(core_.log->appender());
   core_.future.reset();
   core_.log.swap(log);
   core_.moved();

@@ -130,8 +130,7 @@ Offset ProducerState::last_stable_offset_after(const PartitionTxn& completed) co
 }
 
 std::optional<Offset> ProducerState::first_unstable_offset() const {
-  std::optional<Offset> first;
-  if (!ongoing_.empty()) first = ongoing_.begin()->first;
+  std::optional<Offset> first = first_open_offset();
   if (!unreplicated_.empty() && (!first || unreplicated_.begin()->first < *first)) first = unreplicated_.begin()->first;
   return first;
 }

@@ -72,6 +72,10 @@ class ProducerState {
   // The first offset that a read_committed reader may not see; nothing when all transactions are decided and
   // replicated.  A decided one holds it until the high watermark has passed its marker.
   std::optional<Offset> first_unstable_offset() const;
+  // Returns where the oldest transaction without a marker begins.
+  std::optional<Offset> first_open_offset() const {
+    return ongoing_.empty() ? std::nullopt : std::optional(ongoing_.begin()->first);
+  }
   void high_watermark_moved(Offset high_watermark);
 
   // The state covers all batches below this offset.

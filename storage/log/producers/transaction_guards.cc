@@ -6,7 +6,7 @@
 namespace muir::storage {
 namespace {
 
-// A guard is unique across logs, because a partition that moves to another directory gets a new log.
+// A guard is unique across logs, because a partition may get a new log during a verification.
 VerificationGuard new_guard() {
   static std::atomic<std::uint64_t> last{kNoGuard.value};
   return VerificationGuard{last.fetch_add(1, std::memory_order_relaxed) + 1};
@@ -26,10 +26,11 @@ bool is_late_marker(const ProducerEntry* entry, std::int16_t epoch) {
   return is_open_in(entry, epoch) && epoch != std::numeric_limits<std::int16_t>::max();
 }
 
-// A batch must not overtake an earlier one whose verification has failed and will be retried.
+// A batch must not overtake an earlier one whose verification has failed and will be retried.  If the log has batches
+// of the producer, their sequence decides that: `earliest` may be a late copy of one of them.
 bool skips_sequences(const BatchHeader& batch, const UnverifiedBatch& earliest, const ProducerEntry* entry) {
-  const bool must_be_first = earliest.bumps_epoch && (entry == nullptr || entry->is_empty());
-  return batch.base_sequence > earliest.base_sequence || (must_be_first && batch.base_sequence != 0);
+  if (entry != nullptr && !entry->is_empty()) return false;
+  return batch.base_sequence > earliest.base_sequence || (earliest.bumps_epoch && batch.base_sequence != 0);
 }
 
 }  // namespace

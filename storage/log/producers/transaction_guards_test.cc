@@ -80,6 +80,16 @@ TEST_F(TransactionGuardsTest, ALaterBatchDoesNotOvertakeOneWhoseVerificationHasF
   EXPECT_FALSE(write(0, 5, guard));
 }
 
+TEST_F(TransactionGuardsTest, ALateCopyOfAStoredBatchDoesNotBlockTheNextOne) {
+  for (int sequence = 0; sequence < 8; ++sequence) {
+    ASSERT_TRUE(begin(0, 0));  // The copy, which its coordinator rejects.
+    const VerificationGuard guard = *begin(0, sequence);
+    EXPECT_EQ(write(0, sequence + 1, guard), Errc::out_of_order_sequence);
+    ASSERT_FALSE(write(0, sequence, guard)) << sequence;
+    ASSERT_FALSE(mark(0));
+  }
+}
+
 TEST_F(TransactionGuardsTest, InVersion2ATransactionBeginsWithSequenceZero) {
   EXPECT_EQ(write(3, 5, *begin(3, 5, true)), Errc::out_of_order_sequence);
   EXPECT_FALSE(write(3, 0, *begin(3, 0, true)));
