@@ -5,6 +5,7 @@
 
 #include "server/replica/cleaning/due_work.h"
 #include "server/replica/cleaning/log_cleaner.h"
+#include "server/replica/cleaning/open_transactions.h"
 #include "server/replica/follower_fetchers.h"
 #include "server/replica/partitions/future_replica.h"
 #include "server/replica/repair/remains_keeper.h"
@@ -176,6 +177,14 @@ Task<void> ReplicaManager::start_on(std::size_t index) {
   co_await call(shard, [&] {
     return spawn_periodic(shard, periodic, "shrinking of ISRs", isr_every, isr_every,
                           on_due_partitions(replicas, check_due_isrs));
+  });
+  if (config_->transaction_two_phase_commit_enable) co_return;  // Such a transaction has no time-out.
+  const auto abort_every = std::min<milliseconds>(config_->transaction_abort_timed_out_transaction_cleanup_interval_ms,
+                                                  std::chrono::hours{1});
+  const OpenTransactions open(replicas, config_->transaction_max_timeout_ms + 3 * abort_every);
+  co_await call(shard, [&] {
+    return spawn_periodic(shard, periodic, "open transactions", abort_every, abort_every,
+                          [own = open]() mutable { return own.check(); });
   });
 }
 

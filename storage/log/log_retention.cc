@@ -124,11 +124,11 @@ Task<Result<std::size_t>> LogRetention::delete_old_segments(bool may_raise_start
 Task<Result<std::size_t>> LogRetention::apply_limits(RetentionKind kind, Offset end) {
   const auto excess = co_await delete_oldest(deletable(kind, end).by_size(), kind);
   if (!excess) co_return state_.failed(excess.error());
-  const std::size_t old = deletable(kind, end).by_time(state_.clock.wall_ms());
+  const std::size_t old = deletable(kind, end).by_time(state_.clock.expiry_ms());
   if (old == 0) co_return excess;
   const auto checked = co_await reader_.check_max_timestamps(old);  // A damaged index makes no record old.
   if (!checked) co_return checked.error();
-  const std::size_t count = std::min(old, deletable(kind, end).by_time(state_.clock.wall_ms()));
+  const std::size_t count = std::min(old, deletable(kind, end).by_time(state_.clock.expiry_ms()));
   const auto expired = co_await delete_oldest(count, kind);
   if (!expired) co_return state_.failed(expired.error());
   co_return *excess + *expired;

@@ -23,6 +23,8 @@ class Clock {
   virtual Instant now() const = 0;
 
   std::int64_t wall_ms() const { return to_millis(wall()); }
+  // Returns the time by which old data is removed.  It is earlier than wall_ms() while that may be wrong.
+  virtual std::int64_t expiry_ms() const { return wall_ms(); }
 };
 
 // The machine's clocks.

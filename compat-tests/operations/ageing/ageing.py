@@ -9,12 +9,10 @@ grow, because Apache Kafka needs all of it.
 import argparse
 import collections
 import contextlib
-import mmap
 import os
 import pathlib
 import re
 import statistics
-import struct
 import sys
 import tempfile
 import time
@@ -27,6 +25,7 @@ from harness.exposition import get
 from harness.free_ports import free_ports
 from harness.meter import cpu_seconds
 from harness.schema_client import Client
+from harness.shifted_clock import ShiftedClock
 from harness.tenants.hosting import Host
 from harness.test_cache import step
 from operations.ageing.churn import DAY_MS, PLACED, churn
@@ -81,21 +80,19 @@ def judge(history: dict[str, list[float]]) -> int:
 
 
 def run(folder: pathlib.Path, rounds: int, stack: contextlib.ExitStack) -> dict[str, list[float]]:
-    step("c++", "-O2", "-shared", "-fPIC", pathlib.Path(__file__).with_name("shifted_clock.cc"), "-o", folder / "clock.so")
-    (folder / "shift").write_bytes(bytes(8))
-    shift = mmap.mmap(os.open(folder / "shift", os.O_RDWR), 8)
+    clock = ShiftedClock(folder)
     cluster = Cluster(folder, tiering.quick_settings(3, 1000) | tiering.file_store(folder / "store"), ["muir"] * 3)
     hosts = [Host(node) for node in cluster.nodes]
     source = Broker(folder / "source", "muir", tiering.quick_settings(1, 1000))
     for node in *cluster.nodes, source:
         node.settings |= SETTINGS | {"muir.admin.listener": str(free_ports(1)[0])}
-        node.environment = {**os.environ, "LD_PRELOAD": str(folder / "clock.so"), "CLOCK_SHIFT_FILE": str(folder / "shift")}
+        node.environment = clock.environment
     stack.enter_context(cluster)
     stack.enter_context(source)
     history, began = collections.defaultdict(list), time.monotonic()
     for number in range(rounds):
         seconds = number * ROUND_HOURS * 3600
-        shift[:] = struct.pack("q", seconds)
+        clock.shift(seconds)
         churn(hosts[0], source.address, number, round((time.time() + seconds) * 1000))
         if number == 0:
             hosts[0].create("moved", "listeners=TWO")

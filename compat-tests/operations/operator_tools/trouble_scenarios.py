@@ -32,6 +32,7 @@ from harness.security.raw_login import log_in
 from harness.security.revocation_list import revocation_list
 from harness.security.sasl_broker import PLAIN_MODULE
 from harness.security.transit_server import TransitServer
+from harness.shifted_clock import DAY_SECONDS, ShiftedClock
 from harness.tenants.hosting import Host
 from harness.tiered_case import KEEPS_LOCAL, TieredCase
 
@@ -450,7 +451,53 @@ def topic_of_owners(play: Play) -> None:
     play.wait_for_proxy(set())
 
 
+def time_of_day(play: Play) -> None:
+    clock, broker = ShiftedClock(play.folder), play.new_broker(PATIENT)
+    broker.environment = clock.environment
+    broker.start()
+    play.topic().create(LOCAL).fill(1)
+    clock.shift(DAY_SECONDS)
+    play.appear(broker)
+    clock.shift(0)
+
+
+def forgotten_transaction(play: Play) -> None:
+    """The partition gets a batch that no coordinator has seen, beside a transaction that is in order."""
+    (broker,) = play.nodes(1, {"transaction.partition.verification.enable": "false", "transaction.max.timeout.ms": "900000"})
+    topic = play.topic().create(LOCAL)
+    topic.produce(record_batch([b"open"], int(time.time() * 1000), (777, 0, 0), tiering.TRANSACTIONAL), 0, "forgotten")
+    known = tiering.Transaction(topic, "writer").send()
+    listed = result_of(broker, "topic", "abort-hanging", topic.name)
+    play.assertEqual(listed["transactions"], [{"partition": 0, "producer_id": 777, "first_offset": 0}])
+    known.end(True)
+    broker.stop()
+    broker.settings |= {"transaction.max.timeout.ms": "1000", "transaction.abort.timed.out.transaction.cleanup.interval.ms": "500"}
+    broker.start()
+    play.assertEqual(play.appear(broker)["hanging-transaction"]["subject"], "events-0")
+    play.assertEqual(topic.read(is_committed=True), {})
+    for aborted in listed["transactions"], []:
+        play.assertEqual(result_of(broker, "topic", "abort-hanging", topic.name, "--yes")["transactions"], aborted)
+    play.assertEqual(list(topic.read(is_committed=True)), known.offsets)
+
+
+def late_upload(play: Play) -> None:
+    """An open transaction keeps its segment from the store."""
+    broker = play.start_broker({"muir.tiered.roll.ms": "500"})
+    transaction = tiering.Transaction(play.topic().create(KEEPS_LOCAL), "writer").send()
+    play.appear(broker)
+    checked = try_muir("tiered", "check", broker.file, *(f"--override={key}={value}" for key, value in broker.settings.items()),
+                       "-b", broker.address, "-o", "json")
+    report = json.loads(checked.stdout)
+    play.assertEqual((checked.returncode, [one["partition"] for one in report["late"]]), (4, ["events-0"]))
+    play.assertGreater(report["upload_lag_seconds"], 0)
+    play.assertGreater(result_of(broker, "doctor")["tiered_topics"][0]["upload_lag_seconds"], 0)
+    transaction.end(True)
+
+
 SCENARIOS = [
+    Scenario(time_of_day, {"clock"}, [FAILS]),
+    Scenario(forgotten_transaction, {"hanging-transaction"}, [FAILS]),
+    Scenario(late_upload, {"tiered-lag"}, [FAILS]),
     Scenario(upstream_broker, {"proxy-upstream"}),
     Scenario(unlisted_broker, {"proxy-upstream"}, [FAILS]),
     Scenario(topic_of_owners, {"proxy-tenant", "proxy-upstream"}),
@@ -477,5 +524,6 @@ SCENARIOS = [
     Scenario(transit_server, {"transit-token"}),
     Scenario(wrapped_keys_file, {"key-rotation"}),
 ]
-# These are the errors of calls that have returned.  hanging_disk_test.py has calls that hang.
-CANNOT_HANG = ["full-disk", "log-dir", "tenant-address", "unapplied-file", "revocation-list", "schema-registry"]
+# These are states, or the errors of calls that have returned.  hanging_disk_test.py has calls that hang.
+CANNOT_HANG = ["full-disk", "log-dir", "tenant-address", "unapplied-file", "revocation-list", "schema-registry", "clock",
+               "hanging-transaction", "tiered-lag"]

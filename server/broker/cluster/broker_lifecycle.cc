@@ -16,6 +16,8 @@
 #include "server/runtime/log_rate_limiter.h"
 #include "server/runtime/metrics/shard_metrics.h"
 #include "server/runtime/stop_signals.h"
+#include "server/runtime/troubles.h"
+#include "server/tenancy/tenant/listener_marks.h"
 #include "wire/schema/assign_replicas_to_dirs_request.h"
 #include "wire/schema/assign_replicas_to_dirs_response.h"
 #include "wire/schema/broker_heartbeat_request.h"
@@ -93,6 +95,7 @@ Task<wire::BrokerRegistrationResponse> BrokerLifecycle::send_registration(std::i
   features.emplace(kLinksFeature, FeatureRange{0, kLinksLevelMax});
   features.emplace(kLogReportsFeature, FeatureRange{0, 1});
   if (config_.value(kOldClientsKey) == "true") features.emplace(kOldClientsFeature, FeatureRange{0, 1});
+  features.insert(marks.begin(), marks.end());
   copy_features(features, request.features);
   request.rack = std::nullopt;
   if (config_.broker_rack) request.rack = *config_.broker_rack;
@@ -119,6 +122,10 @@ Task<void> BrokerLifecycle::keep_session() {
 
 Task<void> BrokerLifecycle::apply(MetadataImagePtr image, const MetadataChanges&) {
   if (image->last_offset.value >= epoch_ && !is_registered_in(*image)) replaced();
+  for (const Endpoint& listener : advertised_) {
+    troubles().set(Job::tenant_address, "listener " + listener.listener_name,
+                   is_unserved(*image, config_, listener.listener_name) ? kUnservedListener : "");
+  }
   co_return;
 }
 

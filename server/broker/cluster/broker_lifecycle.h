@@ -26,6 +26,8 @@ class BrokerLifecycle final : public MetadataSubscriber {
   BrokerLifecycle(const BrokerConfig& config, std::string cluster_id, ControllerChannel& controller,
                   MetadataPublisher& metadata);
 
+  SupportedFeatures marks;  // Further features of the registration.
+
   // Registers this process with the endpoints that clients must use.  On failure returns an error message for the
   // operator.
   Task<ConfigResult<>> register_broker(std::vector<Endpoint> advertised, std::vector<Uuid> log_dirs,

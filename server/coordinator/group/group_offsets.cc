@@ -195,8 +195,8 @@ bool GroupMachine::remove_expired_offsets(std::string_view group_id, std::option
   for (const auto& [topic, partitions] : *topics) {
     const bool is_subscribed = is_subscribed_to(group_id, topic);
     for (const auto& [partition, offset] : partitions) {
-      const std::int64_t age_ms = wrapping_subtract(now.wall_ms, since_ms.value_or(offset.commit_timestamp_ms));
-      const bool is_expired = offset.expire_timestamp_ms ? now.wall_ms >= *offset.expire_timestamp_ms
+      const std::int64_t age_ms = wrapping_subtract(now.expiry_ms(), since_ms.value_or(offset.commit_timestamp_ms));
+      const bool is_expired = offset.expire_timestamp_ms ? now.expiry_ms() >= *offset.expire_timestamp_ms
                                                          : age_ms >= settings_.offsets_retention.count();
       if (is_subscribed || !is_expired || offsets_.is_pending(group_id, topic, partition)) {
         has_nothing_left = false;

@@ -114,7 +114,8 @@ void TransactionMachine::collect_idle(std::string_view prefix, Moment now) {
   std::vector<std::pair<std::int64_t, std::string_view>> idle;
   for (auto at = entries_.lower_bound(prefix); at != entries_.end() && at->first.starts_with(prefix); ++at) {
     const TransactionMetadata& metadata = at->second.metadata;
-    if (metadata.has_expired(now.wall_ms, expiration.count())) idle.emplace_back(metadata.last_update_ms, at->first);
+    if (metadata.has_expired(now.expiry_ms(), expiration.count()))
+      idle.emplace_back(metadata.last_update_ms, at->first);
   }
   if (idle.size() <= kIdsKept) return;
   const auto end = idle.begin() + static_cast<std::ptrdiff_t>(1 + (idle.size() - kIdsKept) / kRoundsForAll);
@@ -126,7 +127,7 @@ void TransactionMachine::collect_overdue(Moment now, const Effects& effects) {
   if (next_expiration_check_ <= now.instant) {
     next_expiration_check_ = now.instant + settings_.expiration_check_interval;
     for (const auto& [id, entry] : entries_) {
-      if (entry.metadata.has_expired(now.wall_ms, settings_.id_expiration.count()))
+      if (entry.metadata.has_expired(now.expiry_ms(), settings_.id_expiration.count()))
         overdue_.emplace_back(id, settings_.id_expiration);
     }
   }
@@ -150,7 +151,7 @@ void TransactionMachine::tick(Moment now, Effects& effects) {
     if (entry == nullptr) continue;
     if (entry->metadata.has_timed_out(now.wall_ms)) {
       write(id, entry->metadata.fenced(cluster_version_(), now.wall_ms), effects);
-    } else if (entry->metadata.has_expired(now.wall_ms, expiration.count())) {
+    } else if (entry->metadata.has_expired(now.expiry_ms(), expiration.count())) {
       effects.records.push_back(transaction_tombstone(id));
     } else {
       continue;

@@ -21,6 +21,11 @@ constexpr std::chrono::milliseconds kReportCheckInterval{100};
 constexpr std::chrono::seconds kIdleSleep{1};
 constexpr std::chrono::seconds kSystemReplicasInterval{10};
 
+void set_time_of_day(ControllerRequest& surroundings, const Clock& clock) {
+  surroundings.wall_ms = clock.wall_ms();
+  surroundings.doubted_ms = std::max<std::int64_t>(surroundings.wall_ms - clock.expiry_ms(), 0);
+}
+
 // Notes the partitions that an ElectLeaders request has given a leader.
 void note_unclean_elections(const std::vector<PartitionKey>& leaderless, const MetadataImage& image,
                             ReportedLogs& logs) {
@@ -114,7 +119,7 @@ Task<Result<Committed>> ControllerService::decide_at_home(DecisionToMake to_make
     co_return QuorumErrc::access_ended;
   const Instant queued_at = std::exchange(surroundings.now, shard_.clock().now());
   record(Measure::controller_queue, surroundings.now - queued_at);
-  surroundings.wall_ms = shard_.clock().wall_ms();
+  set_time_of_day(surroundings, shard_.clock());
   surroundings.next_offset = quorum_.log_end_offset();
   const auto reported_voters = quorum_.leader().reported_voters();
   surroundings.kraft_version = quorum_.leader().appended_kraft_version();
@@ -207,7 +212,7 @@ ControllerRequest ControllerService::surroundings() const {
   ControllerRequest surroundings;
   surroundings.reported_logs = &reported_logs_;
   surroundings.now = shard_.clock().now();
-  surroundings.wall_ms = shard_.clock().wall_ms();
+  set_time_of_day(surroundings, shard_.clock());
   surroundings.next_offset = quorum_.log_end_offset();
   return surroundings;
 }

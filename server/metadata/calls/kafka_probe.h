@@ -1,9 +1,11 @@
 #pragma once
 
 #include <algorithm>
+#include <optional>
 
 #include "server/config/machine/broker_clock.h"
 #include "server/metadata/image/config_resource.h"
+#include "wire/base/java_integer.h"
 #include "wire/schema/describe_cluster_request.h"
 #include "wire/schema/describe_cluster_response.h"
 #include "wire/schema/describe_configs_request.h"
@@ -21,6 +23,11 @@ inline wire::DescribeClusterRequest clock_request() {
 
 inline bool has_clock(const wire::DescribeClusterResponse& response) {
   return response.unknown_tagged_fields.find(kBrokerClockTag).has_value();
+}
+
+inline std::optional<std::int64_t> clock_in(const wire::DescribeClusterResponse& response) {
+  return parse_java_integer<std::int64_t>(
+      as_text(response.unknown_tagged_fields.find(kBrokerClockTag).value_or(ByteView())));
 }
 
 // The request views `broker_id`.  Only the broker with that id describes it.

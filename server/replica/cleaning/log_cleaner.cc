@@ -274,7 +274,7 @@ void LogCleaner::examine_again(const PartitionKey& key, std::int64_t wall_ms) {
 Task<void> LogCleaner::judge(Candidate& candidate) {
   const std::int64_t now_ms = shard_.clock().wall_ms();
   const auto checkpoint = checkpoints_.find(candidate.dir, candidate.name, candidate.key.topic_id);
-  candidate.offsets = storage::cleanable_offsets(candidate.log, checkpoint, now_ms);
+  candidate.offsets = storage::cleanable_offsets(candidate.log, checkpoint, shard_.clock().expiry_ms());
   if (candidate.offsets.checkpoint_is_wrong)
     checkpoints_.set(candidate.dir, candidate.name, candidate.key.topic_id, candidate.offsets.first_dirty);
   candidate.dirt = storage::dirtiness(candidate.log, candidate.offsets);
@@ -361,7 +361,7 @@ Task<bool> LogCleaner::clean(Candidate candidate) {
     co_return false;
   }
   const storage::CleaningPlan plan{candidate.offsets.first_dirty, candidate.dirt.first_uncleanable,
-                                   shard_.clock().wall_ms()};
+                                   shard_.clock().wall_ms(), shard_.clock().expiry_ms()};
   storage::CleaningRound round(logs_.disk(), std::move(prepared->log), plan, std::move(prepared->aborted), resources());
   const auto done = co_await carry_out(round, candidate);
   if (!done) {

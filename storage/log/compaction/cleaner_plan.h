@@ -64,7 +64,8 @@ std::vector<SegmentRange> group_segments(const CleanableLog& log, Offset end, Of
 struct CleaningPlan {
   Offset first_dirty;
   Offset first_uncleanable;
-  std::int64_t now_ms = 0;  // Delete horizons count from it, for all of the round.
+  std::int64_t now_ms = 0;          // Delete horizons count from it, for all of the round.
+  std::int64_t expiry_ms = now_ms;  // Those up to this time have passed: Clock::expiry_ms().
 };
 
 }  // namespace muir::storage

@@ -74,7 +74,7 @@ RecordRetention::Fate RecordRetention::fate_of(const wire::BatchView& batch, Cle
     const bool is_empty = batch.record_count() == 0;
     const bool is_useless = transactions.on_control_batch(header, EndTxnMarker::of(batch), is_empty);
     const auto horizon_ms = batch.delete_horizon_ms();
-    fate.drop_records = is_useless && !log_.keeps_deletions && horizon_ms && *horizon_ms <= plan_.now_ms;
+    fate.drop_records = is_useless && !log_.keeps_deletions && horizon_ms && *horizon_ms <= plan_.expiry_ms;
     fate.sets_horizon = is_useless;
   } else {
     fate.drop_records = transactions.on_batch(header);
@@ -110,7 +110,7 @@ bool RecordRetention::stays(const wire::BatchView& batch, const Seen& record) {
   }
   if (record.offset < map_.get(record.hash)) return false;
   return record.has_value || log_.keeps_deletions || !batch.has_delete_horizon() ||
-         plan_.now_ms < batch.base_timestamp();
+         plan_.expiry_ms < batch.base_timestamp();
 }
 
 Result<void> RecordRetention::retain(ByteView bytes, CleanedTransactions& transactions, OwnedBytes& out) {

@@ -195,7 +195,7 @@ Decision<wire::ExpireDelegationTokenResponse> decide_expire_delegation_token(
 void sweep_expired_tokens(const DecideContext& context, RecordBatch& records) {
   for (const auto& [id, token] : context.image().delegation_tokens.all()) {
     if (records.size() == kTokensPerSweepMax) return;
-    if (has_ended(*token, context.request.wall_ms)) records.add(removal_of(id));
+    if (has_ended(*token, context.request.wall_ms - context.request.doubted_ms)) records.add(removal_of(id));
   }
 }
 

@@ -28,6 +28,7 @@ namespace muir::server {
 struct ControllerRequest {
   Instant now;
   std::int64_t wall_ms = 0;                  // What delegation tokens live by.
+  std::int64_t doubted_ms = 0;               // By how much `wall_ms` may be ahead: see Clock::expiry_ms().
   Offset next_offset;                        // Where the first record of the decision will go, if it is appended next.
   std::int16_t api_version = 0;              // Of the request.
   bool is_forwarded = false;                 // By a broker, in an Envelope.

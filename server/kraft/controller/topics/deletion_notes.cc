@@ -9,6 +9,7 @@
 #include "server/metadata/state/protections.h"
 #include "server/metadata/state/schema_losses.h"
 #include "server/metadata/state/system_topics.h"
+#include "server/metadata/state/topic_readers.h"
 
 namespace muir::server {
 namespace {
@@ -20,6 +21,7 @@ DeletionNote note_about(const DecideContext& context, const TopicImage& topic, c
   for (const DeletionEntry& earlier : deletions_of(context.image(), note.topic))
     note.time_ms = std::max(note.time_ms, earlier.time_ms + 1);
   note.until_ms = note.time_ms + context.settings.undelete_retention_ms;
+  note.readers = TopicReaders::of(context.image(), note.topic).to_text();
   note.settings = context.image().configs.of({ConfigResourceType::TOPIC, note.topic});
   std::erase_if(note.settings, [](const auto& one) { return is_kept_in_copies(one.first); });
   for (const auto& [index, partition] : topic.partitions) {
@@ -124,7 +126,7 @@ void remove_old_notes(const DecideContext& context, RecordBatch& records) {
     // A topic that has returned needs its note against retention.  It counts against the limits on topics instead.
     const bool has_room = used[owner] <= (owner.empty() ? kOperatorBytesMax : kTenantBytesMax) ||
                           context.image().topics.find(entry.id) != nullptr;
-    if (entry.until_ms > context.request.wall_ms && has_room) continue;
+    if (entry.until_ms > context.request.wall_ms - context.request.doubted_ms && has_room) continue;
     if (records.size() >= kSweptRecordsMax) return;
     used[owner] -= entry.bytes;
     remove_note(context.image(), entry.id, records);
