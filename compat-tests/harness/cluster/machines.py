@@ -26,6 +26,13 @@ class Machine:
         return self.dns_name or self.host
 
 
+class LocalMachine(Machine):
+    """This machine, with a disk whose power can fail."""
+
+    def __init__(self, disk: LoopDisk) -> None:
+        self.disk = disk.mount_point
+
+
 LOOPBACK = Machine()
 CLIENTS = Machine()  # This machine, as separate machines reach it.
 CLIENTS.host = f"{NETWORK}.254"

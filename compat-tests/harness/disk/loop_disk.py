@@ -61,6 +61,9 @@ class LoopDisk:
     def __exit__(self, *_):
         self._unmount()
 
+    def sync(self):
+        _run("sync", "--file-system", self.mount_point)
+
     def cut_power(self, kill):
         """What was synced is kept; of the rest, what write-back had got to.  `kill` ends whoever uses the file system."""
         self.generation += 1

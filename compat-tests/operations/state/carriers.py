@@ -10,6 +10,7 @@ from typing import Any
 
 from harness.cluster.link_side import Side
 from harness.commands import must_muir, try_muir
+from harness.disk.loop_disk import LoopDisk
 from harness.paths import ROOT
 from harness.polling import last_result
 from operations.state.probes import PROBES, SEEN_THROUGH, Probe, create_topics, join_group, usage, working_access
@@ -20,6 +21,7 @@ State = dict[tuple[str, int, str], Any]  # By row, probe and owner.
 KEPT = {"follows", "at promotion", "returns", "needs the key", "stays"}
 LOST = "**lost**"
 DELETION = "deletion of a tenant"
+DISK_MIB = 1024
 
 
 def read_catalog() -> dict[str, dict[str, str]]:
@@ -33,15 +35,19 @@ def read_catalog() -> dict[str, dict[str, str]]:
 class Host:
     """The production cluster of one host, through all its moves."""
 
-    def __init__(self, stack: contextlib.ExitStack, tenants: Sequence[str]) -> None:
-        self.stack, self.catalog = stack, read_catalog()
+    def __init__(self, stack: contextlib.ExitStack, tenants: Sequence[str], has_own_disks: bool) -> None:
+        self.stack, self.catalog, self.has_own_disks = stack, read_catalog(), has_own_disks
         self.root = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="state-")))
         self.step, self.has_lost_schemas = 0, False
-        self.site = Site(self.root, "first").start(stack)
+        self.site = self.new_site("first").start(stack)
         self.owners = [self.add_owner(name) for name in (OPERATOR, *tenants)]
         self.owners[0].source = stack.enter_context(Side(self.root / "outside", "muir", 1, {"muir.shards": "1"}).cluster).bootstrap
         self.empty = self.read_all(self.rows_with(DELETION, {"removed", "blocks"}))
         self.change_all()
+
+    def new_site(self, name: str, store: pathlib.Path | None = None) -> Site:
+        disk = self.stack.enter_context(LoopDisk(self.root / f"{name}-disk", DISK_MIB)) if self.has_own_disks else None
+        return Site(self.root, name, store, disk)
 
     def add_owner(self, name: str) -> Owner:
         if name != OPERATOR:
@@ -102,7 +108,7 @@ class Host:
         return "".join(one["evidence"] for one in self.site.json("doctor")["findings"] if one["rule"] == rule)
 
     def begin_standby(self) -> Site:
-        standby = Site(self.root, f"standby-{self.step}").start(self.stack)
+        standby = self.new_site(f"standby-{self.step}").start(self.stack)
         standby.follow(self.site, f"standby-{self.step}")  # The manual demands a new name for each link.
         return standby
 
@@ -133,12 +139,14 @@ class Host:
         self.site.node.kill()
         report = standby.json("link", "failover", standby.link, "--yes")
         announced.append("; ".join(report["not_copied"]))
-        # The operator may have closed the primary by them.  No change of the tenant is undone.
-        undone = f"The failover has undone (?!.*({TENANT}|{NEIGHBOUR})).*item-.*"
-        assert all(re.fullmatch(undone, one) for one in report["warnings"]), report
+        assert not report["warnings"], report
+        # The operator may have closed the primary by these.  What a tenant has changed is its own matter.
+        assert report["restrictions"], report
+        of_operator = rf"(?!.*({TENANT}|{NEIGHBOUR})).*item-.*|max\.topics=\d+ of the tenant \w+"
+        assert all(re.fullmatch(of_operator, one["change"]) for one in report["restrictions"]), report
         self.move_to(standby)
         self.expect_no_removed_access()
-        self.expect(state, [row for row in self.rows_with("standby", KEPT) if row not in ("the operator's ACLs", "the operator's quotas")])
+        self.expect(state, self.rows_with("standby", KEPT))
         self.expect_losses(state, "standby", *announced)
         self.lose_schemas()
         if goes_back:
@@ -150,6 +158,10 @@ class Host:
         old.node.start()
         old.muir("link", "delete", "import", "--yes")  # The reversed link copies all topics, and must not overlap it.
         old.muir("link", "reverse", promoted.link, "--source", promoted.node.address, "--yes")
+        wanted = promoted.json("acl", "list")["acls"]
+        for acl in (one for one in old.json("acl", "list")["acls"] if one not in wanted):
+            eventually("the link names the revoked ACL", lambda: "revoked-acls" in old.muir("link", "status", promoted.link))
+            old.muir("acl", "remove", "--principal", acl["principal"], "--resource", f"topic:{acl['resource_name']}", "--yes")
         old.muir("link", "status", promoted.link, "--wait")
         old.muir("link", "switch", promoted.link, "--no-proxy", "--yes",
                  *(f"--accept=direct-member:{owner.prefix}members" for owner in self.owners))
@@ -157,7 +169,7 @@ class Host:
         self.move_to(old)
         self.expect_no_removed_access()
         # The manual says that the old cluster keeps those that were removed before the reversal.
-        kept = ("protections", "the operator's ACLs", "the operator's quotas")
+        kept = ("protections", "the operator's quotas")
         self.expect(state, [row for row in self.rows_with("standby", KEPT) if row not in kept])
         assert all(state[key] <= found for key, found in self.read_all(kept).items()), (state, self.read_all(kept))
 
@@ -172,9 +184,10 @@ class Host:
         self.move_to(primary)
         standby.muir("link", "drill", standby.link, "--end", "--yes")
 
-    def undelete(self, standby: Site | None = None) -> None:
+    def undelete(self, standby: Site | None = None, once_confirmed: Callable[[], None] = lambda: None) -> None:
         """The tiered and the compacted topics return under other names, and so without offsets."""
         state = self.change_all()
+        self.site.sync_disk()
         for owner in self.owners:
             for kind, name in list(owner.names.items()):
                 owner.muir("topic", "delete", name, "--yes")
@@ -188,6 +201,7 @@ class Host:
                                lambda: "undelete it with the same name" in str(standby.json("link", "status", standby.link)["problems"]))
                     standby.muir("topic", "delete", owner.prefix + name, "--yes")
                     standby.muir("topic", "undelete", owner.prefix + name, "--as", owner.prefix + owner.names[kind])
+        once_confirmed()
         self.expect(state, [row for row in self.rows_with("undelete", KEPT) if row != "the offsets of groups"])
 
     def rotate_key(self) -> None:
@@ -199,7 +213,22 @@ class Host:
             eventually(f"the broker needs only {line}", lambda line=line: line in self.site.muir("tenant", "describe", TENANT))
         self.expect(state, list(PROBES))
 
-    def offboard(self) -> None:
+    def cut_power(self) -> None:
+        """The power fails after each change of a synced kind, and after an undelete and the end of a tenant."""
+        self.step += 1
+        synced, site = self.rows_with("power cut", {"synced"}), self.site
+        for key, probe, owner in self.probes():
+            site.sync_disk()
+            probe.change(owner, self.step)
+            if key[0] in synced:
+                confirmed = {key: probe.read(owner)}
+                site.cut_power()
+                self.expect(confirmed, [key[0]])
+        self.expect_no_removed_access()
+        self.undelete(once_confirmed=site.cut_power)
+        self.offboard(once_confirmed=site.cut_power)
+
+    def offboard(self, once_confirmed: Callable[[], None] = lambda: None) -> None:
         """A tenant gives notice and stays.  Then one leaves, and a new tenant gets its name."""
         state, site = self.change_all(), self.site
         staying, leaving = self.owners[1], self.owners[-1 - self.step % (len(self.owners) - 1)]
@@ -217,8 +246,10 @@ class Host:
         join_group(leaving, self.step, session_timeout_ms=6000)  # The deletion waits for the end of each session.
         billed = usage(leaving)[1]
         leaving.muir("topic", "unprotect", f"item-{self.step}*")
+        site.sync_disk()
         site.muir("tenant", "delete", leaving.name, "--grace", "1s", "--yes")
         eventually("the tenant is deleted", lambda: not site.has_tenant(leaving.name))
+        once_confirmed()
         new = self.owners[self.owners.index(leaving)] = self.add_owner(leaving.name)
         assert not working_access(new, self.step), "the new tenant has the users of the old one"
         for key, found in self.read_all(self.rows_with(DELETION, {"removed", "blocks"})).items():
@@ -233,7 +264,7 @@ class Host:
         assert not check["missing"] and not check["unlisted"], check
         announced = [self.findings("not-in-store"), "; ".join(one for one in check["not_restored"] if "not complete" not in one)]
         old.await_uploads(3)
-        new = Site(self.root, f"restored-{self.step}", old.store)
+        new = self.new_site(f"restored-{self.step}", old.store)
         eventually("the pieces are uploaded", lambda: not any(
             f"offsets of {owner.prefix}{name} " in " ".join(try_muir("tiered", "restore", *new.store_words()).stdout.split())
             for owner in self.owners for name in ("_schemas", owner.names["compacted"])))
@@ -257,13 +288,14 @@ CARRIERS: dict[str, Callable[[Host], None]] = {
     "undelete": Host.undelete,
     "rotation": Host.rotate_key,
     "restore": Host.restore,
+    "power-cut": Host.cut_power,
 }
 
 
 def carry(names: Sequence[str], is_year: bool) -> None:
     """A year has a second tenant, and the stock clients of both work before and after each carrier."""
     with contextlib.ExitStack() as stack:
-        host = Host(stack, (TENANT, NEIGHBOUR) if is_year else (TENANT,))
+        host = Host(stack, (TENANT, NEIGHBOUR) if is_year else (TENANT,), has_own_disks="power-cut" in names)
         work = StockClients(stack, host.root).work if is_year else lambda _: None
         work(host.owners[1:])
         for name in names:

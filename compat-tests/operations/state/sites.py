@@ -7,8 +7,11 @@ import pathlib
 from typing import Any
 
 from harness import polling, tiering
+from harness.cluster.cluster import cut_power
 from harness.cluster.link_side import Side
+from harness.cluster.machines import LocalMachine
 from harness.commands import must_muir
+from harness.disk.loop_disk import LoopDisk
 from harness.disk.marked_records import key_settings, new_key
 from harness.registry import ENABLED
 
@@ -22,8 +25,8 @@ eventually = functools.partial(polling.eventually, pause=0.2)  # Most attempts s
 class Site:
     """One node, which is formatted and not started.  Sites with the same `root` have the same keys."""
 
-    def __init__(self, root: pathlib.Path, name: str, store: pathlib.Path | None = None) -> None:
-        self.root, self.store = root, store or root / f"{name}-store"
+    def __init__(self, root: pathlib.Path, name: str, store: pathlib.Path | None = None, disk: LoopDisk | None = None) -> None:
+        self.root, self.store, self.disk = root, store or root / f"{name}-store", disk
         if not (root / "keys").exists():
             new_key(root / "keys", TENANT)
             new_key(root / "secrets", "store")
@@ -36,7 +39,7 @@ class Site:
                         f'org.apache.kafka.common.security.plain.PlainLoginModule required user_admin="{PASSWORD}";',
                     "muir.tenants.listeners": "ACME,ACMELOGIN,BOLT,BOLTLOGIN",
                     "muir.tenants.usage.interval.ms": "200", "muir.tenants.usage.resolution.ms": "1000"}
-        self.side = Side(root / name, "muir", 1, settings)
+        self.side = Side(root / name, "muir", 1, settings, machines=[LocalMachine(disk)] if disk else ())
         self.node = self.side.nodes[0]
         self.addresses = {one: self.side.add_listener(one.upper(), "PLAINTEXT")[1] for one in (TENANT, NEIGHBOUR)}
         self.addresses[OPERATOR] = self.node.address
@@ -45,6 +48,18 @@ class Site:
     def start(self, stack: contextlib.ExitStack) -> "Site":
         stack.enter_context(self.side.cluster)
         return self
+
+    def sync_disk(self) -> None:
+        """Afterwards a power cut loses only later changes."""
+        if self.disk:
+            self.disk.sync()
+
+    def cut_power(self) -> None:
+        """Returns when the node serves the tenants again."""
+        assert self.disk
+        cut_power([self.node], [self.disk])
+        self.node.start()
+        eventually("the tenants are loaded", lambda: self.side.try_muir("tenant", "list").returncode == 0)
 
     def muir(self, *words: object, given: str = "") -> str:
         return must_muir(*words, "-b", self.node.address, given=given)

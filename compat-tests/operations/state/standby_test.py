@@ -4,7 +4,9 @@
 
 import contextlib
 import pathlib
+import shlex
 import tempfile
+import time
 import unittest
 
 from harness.commands import must_muir, try_muir
@@ -35,8 +37,39 @@ class BesideStandby(unittest.TestCase):
         eventually("the suspension", lambda: self.tenant_at_standby().get("state") == "suspended")
         self.assertEqual(self.west.json("link", "status", "standby")["problems"], [])
         self.east.node.kill()
-        self.assertEqual(self.west.json("link", "failover", "standby", "--yes")["warnings"], [])
+        report = self.west.json("link", "failover", "standby", "--yes")
+        self.assertEqual((report["warnings"], report["restrictions"]), ([], []))
         self.assertEqual(self.tenant_at_standby()["state"], "suspended")
+
+    def test_a_suspension_and_limits_outlast_a_failover_until_their_commands_are_run(self) -> None:
+        self.start()
+        self.east.muir("tenant", "alter", TENANT, "--set", "max.topics=100")
+        eventually("the limit", lambda: "max.topics" in self.tenant_at_standby()["settings"])
+        self.east.muir("tenant", "alter", TENANT, "--set", "max.connections=0", "--set", "networks=192.0.2.0/24,127.0.0.9/32")
+        self.east.muir("tenant", "suspend", TENANT)
+        eventually("the suspension", lambda: self.tenant_at_standby().get("state") == "suspended")
+        self.east.node.kill()
+        restrictions = self.west.json("link", "failover", "standby", "--yes")["restrictions"]
+        limits = {"max.topics", "max.connections", "networks"}
+        self.assertEqual((self.tenant_at_standby()["state"], limits - set(self.tenant_at_standby()["settings"])), ("suspended", set()))
+        for restriction in restrictions:
+            self.west.muir(*shlex.split(restriction["command"])[1:])
+        self.assertEqual((self.tenant_at_standby()["state"], limits & set(self.tenant_at_standby()["settings"])), ("active", set()))
+
+    def test_the_report_says_since_when_revocations_have_not_arrived(self) -> None:
+        self.start()
+        began_ms = time.time() * 1000
+        self.east.muir("acl", "add", "--principal", "User:late", "--operation", "Read", "--resource", "topic:plain")
+        eventually("the ACL", lambda: "User:late" in self.west.muir("acl", "list"))
+        self.east.muir("quota", "set", "--default-user", "consumer_byte_rate=1")
+        eventually("the link names the quota", lambda: "quota" in str(self.west.json("link", "status", "standby")["problems"]))
+        revoked_ms = time.time() * 1000
+        self.east.muir("tenant", "suspend", TENANT)
+        self.east.node.kill()
+        copied_ms = self.west.json("link", "failover", "standby", "--yes")["access_copied_at_ms"]
+        self.assertTrue(began_ms - 60_000 < copied_ms < revoked_ms, (began_ms, copied_ms, revoked_ms))
+        self.assertIn(f"last copied at {time.strftime('%F %T', time.gmtime(copied_ms // 1000))} UTC",
+                      self.west.muir("link", "report", "standby"))
 
     def test_the_end_of_the_period_deletes_the_tenant_on_both_sides(self) -> None:
         self.start()

@@ -30,7 +30,9 @@ constexpr std::chrono::seconds kRequestTimeout{5};
 constexpr std::int16_t kLastVersionWithNames = 12;
 
 // Once the table is loaded, decisions use it together with the set that publish() takes from it.
-constexpr TopicReplay::Settings kTenantReplay{.absence_max = std::chrono::hours{12}, .yields_when_loaded = false};
+// After a crash, a table without the last records would give removed access back.
+constexpr TopicReplay::Settings kTenantReplay{
+    .absence_max = std::chrono::hours{12}, .needs_true_end = true, .yields_when_loaded = false};
 
 Task<void> show(TenantCache& cache, std::shared_ptr<const TenantSet> set) {
   cache.publish(std::move(set));

@@ -88,7 +88,11 @@ void StateMachinePartition::serve_tenants(const TenantCache& tenants) {
   ledger_ = std::make_unique<StateLedger>(shard_, tenants, *partition_, *machine_);
 }
 
-Moment StateMachinePartition::now() const { return {shard_.clock().now(), shard_.clock().wall_ms()}; }
+Moment StateMachinePartition::now() const {
+  const Clock& clock = shard_.clock();
+  const std::int64_t wall_ms = clock.wall_ms();
+  return {clock.now(), wall_ms, std::max<std::int64_t>(wall_ms - clock.expiry_ms(), 0)};
+}
 
 ErrorCode StateMachinePartition::refusal() const {
   if (state_ == State::active) return ErrorCode::NONE;

@@ -27,6 +27,9 @@ struct CoordinatorRecord {
 struct Moment {
   Instant instant;
   std::int64_t wall_ms = 0;
+  std::int64_t doubted_ms = 0;  // By how much `wall_ms` may be ahead.
+
+  std::int64_t expiry_ms() const { return wall_ms - doubted_ms; }  // See Clock::expiry_ms().
 };
 
 // The effects that a state machine requests after one command or one timer.  Records are appended unchanged, in one

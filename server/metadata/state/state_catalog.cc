@@ -16,6 +16,7 @@ namespace {
 namespace catalog_rows {
 
 using enum StateKind;
+using enum OnPowerCut;
 using Standby = OnStandby;
 using Drill = OnDrill;
 using Restore = OnRestore;
@@ -25,68 +26,68 @@ using Tenant = OnTenantDeletion;
 // clang-format off
 constexpr StateRow kAll[] = {
     {topics, "topics and their settings",
-     Standby::follows, Drill::waits, Restore::returns, Undelete::returns, Tenant::removed},
+     synced, Standby::follows, Drill::waits, Restore::returns, Undelete::returns, Tenant::removed},
     {origins, "the first names and ids of undeleted topics",
-     Standby::own, Drill::own, Restore::returns, Undelete::returns, Tenant::removed},
+     synced, Standby::own, Drill::own, Restore::returns, Undelete::returns, Tenant::removed},
     {plain_records, "the records of topics that are neither tiered nor compacted",
-     Standby::follows, Drill::waits, Restore::lost, Undelete::returns, Tenant::removed,
+     unsynced, Standby::follows, Drill::waits, Restore::lost, Undelete::returns, Tenant::removed,
      "They are not uploaded. Set remote.storage.enable=true for the topic."},
     {tiered_records, "the records of tiered topics",
-     Standby::follows, Drill::waits, Restore::returns, Undelete::returns, Tenant::removed},
+     unsynced, Standby::follows, Drill::waits, Restore::returns, Undelete::returns, Tenant::removed},
     {compacted_records, "the records of compacted topics",
-     Standby::follows, Drill::waits, Restore::needs_key, Undelete::returns, Tenant::removed},
+     unsynced, Standby::follows, Drill::waits, Restore::needs_key, Undelete::returns, Tenant::removed},
     {schemas, "schemas",
-     Standby::follows, Drill::waits, Restore::returns, Undelete::returns, Tenant::removed},
+     synced, Standby::follows, Drill::waits, Restore::returns, Undelete::returns, Tenant::removed},
     {schema_losses, "the gaps in the ids of schemas",
-     Standby::follows, Drill::waits, Restore::returns, Undelete::stays, Tenant::removed},
+     synced, Standby::follows, Drill::waits, Restore::returns, Undelete::stays, Tenant::removed},
     {protections, "protections",
-     Standby::follows, Drill::waits, Restore::returns, Undelete::stays, Tenant::blocks},
+     synced, Standby::follows, Drill::waits, Restore::returns, Undelete::stays, Tenant::blocks},
     {kept_deletions, "deletions that can be undone",
-     Standby::lost, Drill::own, Restore::lost, Undelete::stays, Tenant::removed,
+     synced, Standby::lost, Drill::own, Restore::lost, Undelete::stays, Tenant::removed,
      "Their records are on the disks of this cluster. A standby can keep the copies of deleted topics instead."},
     {offsets, "the offsets of groups",
-     Standby::at_promotion, Drill::waits, Restore::returns, Undelete::returns, Tenant::removed},
+     unsynced, Standby::at_promotion, Drill::waits, Restore::returns, Undelete::returns, Tenant::removed},
     {members, "the members of groups",
-     Standby::own, Drill::own, Restore::own, Undelete::stays, Tenant::removed},
+     unsynced, Standby::own, Drill::own, Restore::own, Undelete::stays, Tenant::removed},
     {group_settings, "the settings of groups",
-     Standby::follows, Drill::waits, Restore::returns, Undelete::stays, Tenant::removed},
+     synced, Standby::follows, Drill::waits, Restore::returns, Undelete::stays, Tenant::removed},
     {share_state, "the state of share groups",
-     Standby::at_promotion, Drill::waits, Restore::lost, Undelete::returns, Tenant::removed,
+     unsynced, Standby::at_promotion, Drill::waits, Restore::lost, Undelete::returns, Tenant::removed,
      "It is not uploaded. The groups begin as share.auto.offset.reset says."},
     {transactions, "transactional ids",
-     Standby::at_promotion, Drill::waits, Restore::lost, Undelete::stays, Tenant::removed,
+     unsynced, Standby::at_promotion, Drill::waits, Restore::lost, Undelete::stays, Tenant::removed,
      "Their producers have to start again anyway. Open transactions are aborted."},
     {producer_ids, "the next producer id",
-     Standby::at_promotion, Drill::own, Restore::returns, Undelete::stays, Tenant::stays},
+     synced, Standby::at_promotion, Drill::own, Restore::returns, Undelete::stays, Tenant::stays},
     {acls, "the operator's ACLs",
-     Standby::follows, Drill::follows, Restore::returns, Undelete::stays, Tenant::stays},
+     synced, Standby::follows, Drill::follows, Restore::returns, Undelete::stays, Tenant::stays},
     {users, "the operator's SCRAM users",
-     Standby::lost, Drill::own, Restore::needs_key, Undelete::stays, Tenant::stays,
+     synced, Standby::lost, Drill::own, Restore::needs_key, Undelete::stays, Tenant::stays,
      "Kafka's protocol does not reveal credentials. Create and delete these users on both clusters."},
     {quotas, "the operator's quotas",
-     Standby::follows, Drill::waits, Restore::returns, Undelete::stays, Tenant::stays},
+     synced, Standby::follows, Drill::waits, Restore::returns, Undelete::stays, Tenant::stays},
     {delegation_tokens, "delegation tokens",
-     Standby::lost, Drill::own, Restore::lost, Undelete::stays, Tenant::stays,
+     synced, Standby::lost, Drill::own, Restore::lost, Undelete::stays, Tenant::stays,
      "They depend on a secret of their cluster. Their owners create new ones."},
     {broker_settings, "the dynamic settings of brokers",
-     Standby::lost, Drill::own, Restore::lost, Undelete::stays, Tenant::stays,
+     synced, Standby::lost, Drill::own, Restore::lost, Undelete::stays, Tenant::stays,
      "They have passwords and paths of the old machines. Keep them in the brokers' files."},
     {client_metrics, "subscriptions to client metrics",
-     Standby::lost, Drill::own, Restore::returns, Undelete::stays, Tenant::stays,
+     synced, Standby::lost, Drill::own, Restore::returns, Undelete::stays, Tenant::stays,
      "A link does not copy them. Create them on both clusters."},
     {links, "links",
-     Standby::own, Drill::own, Restore::lost, Undelete::stays, Tenant::blocks,
+     synced, Standby::own, Drill::own, Restore::lost, Undelete::stays, Tenant::blocks,
      "They have passwords, and a second destination must not take part in a switch."},
     {tenant_settings, "tenants and their settings",
-     Standby::follows, Drill::follows, Restore::needs_key, Undelete::stays, Tenant::removed},
+     synced, Standby::follows, Drill::follows, Restore::needs_key, Undelete::stays, Tenant::removed},
     {tenant_access, "the users, ACLs and quotas of tenants",
-     Standby::follows, Drill::follows, Restore::needs_key, Undelete::stays, Tenant::removed},
+     synced, Standby::follows, Drill::follows, Restore::needs_key, Undelete::stays, Tenant::removed},
     {tenant_keys, "the wrapped keys of tenants",
-     Standby::own, Drill::own, Restore::returns, Undelete::stays, Tenant::removed},
+     synced, Standby::own, Drill::own, Restore::returns, Undelete::stays, Tenant::removed},
     {usage, "the usage of tenants",
-     Standby::follows, Drill::follows, Restore::returns, Undelete::stays, Tenant::stays},
+     unsynced, Standby::follows, Drill::follows, Restore::returns, Undelete::stays, Tenant::stays},
     {nodes, "nodes, features, and the list of remote segments",
-     Standby::own, Drill::own, Restore::own, Undelete::stays, Tenant::stays},
+     synced, Standby::own, Drill::own, Restore::own, Undelete::stays, Tenant::stays},
 };
 // clang-format on
 
@@ -116,6 +117,8 @@ constexpr std::pair<std::string_view, StateKind> kKindsOfMarks[] = {
     {kProtectedMark, StateKind::protections},
     {kProducerIdsMark, StateKind::nodes},  // It tells this cluster's brokers what to skip.
     {kSchemaIdsMark, StateKind::schema_losses}};
+
+bool is_schemas_topic(std::string_view topic) { return topic.substr(owner_prefix_of(topic).size()) == kSchemasTopic; }
 
 // The records of a link show none, because a source has them too, and a deleted link leaves one behind.
 std::set<StateKind> existing_kinds(const MetadataImage& image, bool compacts_by_default, bool has_link) {
@@ -206,7 +209,7 @@ StateKind kind_of(MetadataRecordType type) {
 StateKind kind_of_log(const MetadataImage& image, const std::string& topic, bool compacts_by_default) {
   if (const SystemTopic* const system = find_system_topic(topic)) return system->kind;
   if (has_topic_setting(image, topic, "remote.storage.enable")) return StateKind::tiered_records;
-  if (std::string_view(topic).substr(owner_prefix_of(topic).size()) == kSchemasTopic) return StateKind::schemas;
+  if (is_schemas_topic(topic)) return StateKind::schemas;
   const auto& settings = image.configs.of({ConfigResourceType::TOPIC, topic});
   const auto policy = settings.find("cleanup.policy");
   const bool is_compacted =
@@ -214,9 +217,16 @@ StateKind kind_of_log(const MetadataImage& image, const std::string& topic, bool
   return is_compacted ? StateKind::compacted_records : StateKind::plain_records;
 }
 
+bool is_synced_log(std::string_view topic) {
+  const auto is_synced = [](StateKind kind) { return row_of(kind).power_cut == OnPowerCut::synced; };
+  if (const SystemTopic* const system = find_system_topic(topic)) return is_synced(system->kind);
+  if (topic.ends_with(kProxyTenantsTopic)) return is_synced(StateKind::tenant_settings);  // A proxy may be a tenant.
+  return is_synced(is_schemas_topic(topic) ? StateKind::schemas : StateKind::plain_records);
+}
+
 StateKind kind_of_tenant_record(std::string_view key) {
   const std::string_view rest = key.substr(key.find('/') + 1);
-  if (rest.starts_with("setting/")) return StateKind::tenant_settings;
+  if (rest.starts_with("setting/") || rest.starts_with("note/file.")) return StateKind::tenant_settings;
   if (rest.starts_with("access/")) return StateKind::tenant_access;
   return rest.starts_with("usage/") || rest.starts_with("note/gap.") ? StateKind::usage : StateKind::nodes;
 }

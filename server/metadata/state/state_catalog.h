@@ -53,6 +53,8 @@ enum class StateKind : std::uint8_t {
   nodes,
 };
 
+// `synced`: a change is on the disk of each in-sync replica before it is confirmed.
+enum class OnPowerCut : std::uint8_t { synced, unsynced };
 // In each column, `own` means that the other cluster makes its own, and that nothing depends on the old one.
 enum class OnStandby : std::uint8_t { follows, at_promotion, own, lost };
 enum class OnDrill : std::uint8_t { follows, waits, own };
@@ -73,6 +75,7 @@ struct StateRow {
 
   StateKind kind;
   std::string_view name;  // Fits into a sentence.
+  Cell<OnPowerCut> power_cut;
   Cell<OnStandby> standby;
   Cell<OnDrill> drill;
   Cell<OnRestore> restore;
@@ -90,6 +93,8 @@ std::optional<StateKind> kind_of(const ConfigResource& resource);
 StateKind kind_of(MetadataRecordType type);
 // Returns the kind of a topic's records.  `compacts_by_default` follows from log.cleanup.policy.
 StateKind kind_of_log(const MetadataImage& image, const std::string& topic, bool compacts_by_default);
+// Returns whether each append to this topic is synced, whatever its settings are.
+bool is_synced_log(std::string_view topic);
 // `key` is that of a record of __muir_tenants.
 StateKind kind_of_tenant_record(std::string_view key);
 

@@ -14,15 +14,16 @@ const char* cell_text(StateRow::Cell<Value> cell, std::initializer_list<const ch
 }
 
 std::string render_state_catalog() {
-  std::string table = "| state | standby | drill | restore | undelete | deletion of a tenant |\n|--|--|--|--|--|--|\n";
+  std::string table =
+      "| state | power cut | standby | drill | restore | undelete | deletion of a tenant |\n|--|--|--|--|--|--|--|\n";
   std::string reasons = "\n## Why state is lost\n\n";
   for (const StateRow& row : state_catalog()) {
-    table += fmt::format("| {} | {} | {} | {} | {} | {} |\n", row.name,
-                         cell_text(row.standby, {"follows", "at promotion", "own", "**lost**"}),
-                         cell_text(row.drill, {"follows", "waits", "own"}),
-                         cell_text(row.restore, {"returns", "needs the key", "own", "**lost**"}),
-                         cell_text(row.undelete, {"returns", "stays"}),
-                         cell_text(row.tenant_deletion, {"removed", "blocks", "stays"}));
+    table += fmt::format(
+        "| {} | {} | {} | {} | {} | {} | {} |\n", row.name, cell_text(row.power_cut, {"synced", "not synced"}),
+        cell_text(row.standby, {"follows", "at promotion", "own", "**lost**"}),
+        cell_text(row.drill, {"follows", "waits", "own"}),
+        cell_text(row.restore, {"returns", "needs the key", "own", "**lost**"}),
+        cell_text(row.undelete, {"returns", "stays"}), cell_text(row.tenant_deletion, {"removed", "blocks", "stays"}));
     if (!row.why_lost.empty()) reasons += fmt::format("- *{}*: {}\n", row.name, row.why_lost);
   }
   return table + reasons;
@@ -45,6 +46,15 @@ TEST(StateCatalog, KnowsAResourceByItsMark) {
   EXPECT_EQ(kind_of_name("@protected:acme__:own"), StateKind::protections);
   EXPECT_EQ(kind_of_name("@link:standby"), StateKind::links);
   EXPECT_EQ(kind_of_name("@of-a-later-release"), std::nullopt);
+}
+
+TEST(StateCatalog, SyncsTheLogsOfMuirExceptUsage) {
+  for (const char* topic : {"__muir_tenants", "__muir_link.standby", "__remote_log_metadata", "__muir_proxy_tenants",
+                            "acme____muir_proxy_tenants", "_schemas", "acme___schemas", "acme_aes__schemas"})
+    EXPECT_TRUE(is_synced_log(topic)) << topic;
+  for (const char* topic : {"__muir_usage", "__consumer_offsets", "__transaction_state", "__share_group_state",
+                            "orders", "acme__orders", "old_schemas"})
+    EXPECT_FALSE(is_synced_log(topic)) << topic;
 }
 
 TEST(StateCatalog, KnowsTheRecordsOfTenants) {

@@ -13,6 +13,7 @@ constexpr SystemSetting kSettingsOfTenants[] = {
     {"cleanup.policy", "compact", kFixedSetting},
     {"compression.type", "uncompressed"},
     {"delete.retention.ms", "86400000", kFixedSetting},
+    {"flush.messages", "1", kFixedSetting},
     {"max.message.bytes", "2097152", kFixedSetting},
     {"remote.storage.enable", "false", kAllowedSetting},
     {"segment.bytes", "16777216"},
@@ -37,16 +38,15 @@ constexpr SystemSetting kSettingsOfUsage[] = {
 };
 
 constexpr SystemSetting kSettingsOfTiering[] = {
-    {"cleanup.policy", "delete", kFixedSetting},
-    {"remote.storage.enable", "false", kFixedSetting},
-    {"retention.bytes", "-1", kAllowedSetting},
-    {"retention.ms", "-1", kAllowedSetting},
-    {"unclean.leader.election.enable", "false", kAllowedSetting},
+    {"cleanup.policy", "delete", kFixedSetting},       {"flush.messages", "1", kAllowedSetting},
+    {"remote.storage.enable", "false", kFixedSetting}, {"retention.bytes", "-1", kAllowedSetting},
+    {"retention.ms", "-1", kAllowedSetting},           {"unclean.leader.election.enable", "false", kAllowedSetting},
 };
 
 constexpr SystemSetting kSettingsOfLinks[] = {
     {"cleanup.policy", "compact", kFixedSetting},
     {"compression.type", "producer"},
+    {"flush.messages", "1", kFixedSetting},
     {"max.message.bytes", "16777216", kFixedSetting},
     {"remote.storage.enable", "false", kAllowedSetting},
     {"segment.bytes", "67108864"},

@@ -25,6 +25,10 @@ using wire::ErrorCode;
 constexpr std::int16_t kLastVersionWithTopicNames = 12;  // Of Produce and Fetch.
 constexpr std::int32_t kOwnerFetchBytes = 1 << 20;
 
+bool is_setting_refused(const wire::CreateTopicsResponse::CreatableTopicResult& result) {
+  return result.error_code == ErrorCode::POLICY_VIOLATION || result.error_code == ErrorCode::INVALID_CONFIG;
+}
+
 }  // namespace
 
 const NameOwner* OwnerTopic::find(std::string_view tenant) const {
@@ -53,7 +57,12 @@ OperationResult<> OwnerTopic::create(ClusterConnection& cluster) {
   topic.replication_factor = static_cast<std::int16_t>(std::min(replicas, kReplicasMax));
   topic.configs.push_back({.name = "cleanup.policy", .value = "compact"});
   if (replicas < kReplicasMax) topic.configs.push_back({.name = "min.insync.replicas", .value = "1"});
-  const auto response = cluster.call<wire::CreateTopicsResponse>(layout->controller(), request);
+  topic.configs.push_back({.name = "flush.messages", .value = "1"});
+  auto response = cluster.call<wire::CreateTopicsResponse>(layout->controller(), request);
+  if (response && std::ranges::any_of(response->topics, is_setting_refused)) {  // Managed services reserve that key.
+    topic.configs.pop_back();
+    response = cluster.call<wire::CreateTopicsResponse>(layout->controller(), request);
+  }
   if (!response) return response.error();
   for (const auto& result : response->topics) {
     const ErrorCode code = result.error_code;

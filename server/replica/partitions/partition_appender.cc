@@ -110,6 +110,8 @@ Result<void> PartitionAppender::admit(const QueuedAppend& queued) const {
   if (core_.log->gaps().hide_producers()) return ReplicaErrc::kafka_storage_error;
   // Another leader may have ended the transaction.
   if (checks.guard && !core_.has_led_since(checks.verified_in)) return ReplicaErrc::not_leader_or_follower;
+  if (!queued.all_in_sync && core_.hands_over_in == core_.state.leader_epoch())
+    return ReplicaErrc::not_leader_or_follower;
   if (queued.all_in_sync && core_.state.is_under_min_isr()) return ReplicaErrc::not_enough_replicas;
   return ok();
 }
@@ -126,6 +128,7 @@ void PartitionAppender::set_result(QueuedAppend& queued) const {
   }
   result.info = *queued.append.info;
   result.leader_epoch = core_.state.leader_epoch();
+  if (!queued.all_in_sync) core_.acknowledged_end = std::max(core_.acknowledged_end, result.end_offset());
   result.awaits_flush = core_.state.log_end_offset() < result.end_offset();
 }
 
@@ -136,6 +139,15 @@ Result<storage::TransactionChecks> PartitionAppender::begin_verification(const s
   if (!guard) return guard.error();
   core_.partition.log_moved();  // The guard has to expire, also if nothing is appended.
   return storage::TransactionChecks{.guard = *guard, .verified_in = core_.state.leader_epoch()};
+}
+
+Task<Result<bool>> PartitionAppender::begin_hand_over() {
+  const auto self = core_.partition.shared_from_this();
+  const auto turn = co_await core_.changes.turn();
+  if (const auto checked = core_.check(std::nullopt, true); !checked) co_return checked.error();
+  if (core_.state.high_watermark() < core_.acknowledged_end) co_return false;
+  core_.hands_over_in = core_.state.leader_epoch();
+  co_return true;
 }
 
 Task<Result<void>> PartitionAppender::await_committed(Offset end, Epoch appended_in, Instant deadline) {

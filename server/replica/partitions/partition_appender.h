@@ -38,6 +38,10 @@ class PartitionAppender {
   // `appended_in`: other records may have these offsets now.
   Task<Result<void>> await_committed(Offset end, Epoch appended_in, Instant deadline);
 
+  // Returns whether each in-sync follower has all records that this leader has accepted with acks=0 or 1.  If so, it
+  // accepts no further ones in this leader epoch.  Fails with not_leader_or_follower.
+  Task<Result<bool>> begin_hand_over();
+
  private:
   Task<void> append_queued();
   Task<void> append_in_turn(std::span<QueuedAppend* const> appends);

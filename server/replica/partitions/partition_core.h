@@ -113,8 +113,10 @@ struct PartitionCore {
   ThrottledRoles throttled;
   std::optional<ReplicaErrc> stopped;
   Epoch became_leader_in = kNoEpoch;
-  Offset lost_end{0};                   // See PartitionRecopier::lost_end().
-  bool awaits_epoch = false;            // See PartitionCopier::truncate_to().
+  Offset acknowledged_end{0};      // Of the records that this leader has accepted without waiting for its followers.
+  Epoch hands_over_in = kNoEpoch;  // See PartitionAppender::begin_hand_over().
+  Offset lost_end{0};              // See PartitionRecopier::lost_end().
+  bool awaits_epoch = false;       // See PartitionCopier::truncate_to().
   std::optional<Offset> discards_from;  // Set during discard_from().
 
   storage::AppendQueue log_replacement;  // While it is taken, no move replaces `log`.  Take it before `changes`.

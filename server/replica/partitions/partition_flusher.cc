@@ -74,6 +74,14 @@ Task<Result<void>> PartitionFlusher::settle_appended() {
   co_return ok();
 }
 
+Task<Result<void>> PartitionFlusher::sync_log() {
+  const auto self = core_.partition.shared_from_this();
+  const auto log = core_.log;
+  const auto flushed = co_await log->flusher().flush();
+  if (!flushed && log == core_.log) flush_failed(flushed.error());
+  co_return flushed;
+}
+
 // Nothing of what waited will ever count here.
 void PartitionFlusher::flush_failed(const Error& error) {
   owes_flush_ = false;

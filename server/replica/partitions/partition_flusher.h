@@ -20,6 +20,9 @@ class PartitionFlusher {
   // with kafka_storage_error, and with not_leader_or_follower if the records were removed.
   Task<Result<void>> await_flushed(Offset end);
 
+  // Syncs all records so far, whatever flush.messages is.  Fails as the disk does.
+  Task<Result<void>> sync_log();
+
   // Called after an append.  Passes the new end offset to the replication state, or notes that a sync must come first.
   void count_appended();
   // Called at the end of a loop turn.  Starts a sync if one is needed and none is in progress.

@@ -51,6 +51,7 @@ Task<Result<void>> PartitionRoles::become_follower(storage::PartitionRegistratio
   if (!settled) co_return settled.error();
   core_.awaits_epoch = false;
   core_.carry_out(core_.state.become_follower(registration));
+  if (!core_.state.is_leader()) core_.acknowledged_end = Offset{0};
   core_.commit_waits.wake_all();
   core_.low_watermark_waits.wake_all();
   co_return ok();
