@@ -41,7 +41,8 @@ muir_test_program(trace_recorder test LINK wire SOURCES ${differential} protocol
 add_library(slow_syncs MODULE bench/slow_syncs.cc)
 add_library(count_locks MODULE protocol/shards/count_locks.cc)
 add_library(count_calls MODULE protocol/shards/count_calls.cc)
-set_target_properties(slow_syncs count_locks count_calls PROPERTIES PREFIX "" SUFFIX ""
+add_library(imitated_cpus MODULE protocol/shards/imitated_cpus.cc)
+set_target_properties(slow_syncs count_locks count_calls imitated_cpus PROPERTIES PREFIX "" SUFFIX ""
                       LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 
 add_subdirectory(faults/simulation/mutants)

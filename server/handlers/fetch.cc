@@ -7,6 +7,7 @@
 #include "server/handlers/steps/metadata_fetch.h"
 #include "server/handlers/steps/topic_lookup.h"
 #include "server/metadata/publishing/metadata_cache.h"
+#include "server/metadata/state/internal_topics.h"
 #include "server/replica/fetching/fetcher.h"
 #include "server/request/request_audit.h"
 #include "server/request/request_measures.h"
@@ -137,11 +138,19 @@ const TopicImage* topic_of(const MetadataImage& image, const FetchTarget& target
   return topic != nullptr && topic->name == target.topic ? topic : image.topics.find(target.topic.view());
 }
 
+// The topic of the tenants has their secrets.  This stops a mistake such as a mirror, also of a super user.  ACLs stop
+// an attacker.
+bool is_meant_for_secrets(const RequestContext& ctx, const Request& request) {
+  return ctx.client_id.starts_with("broker-") || ctx.client_id.starts_with("muir-link-") ||
+         request.unknown_tagged_fields.find(kVerifyingFetchTag);
+}
+
 // Checks whether the request may read a partition, and returns the id of its topic.  It is called again as long as the
 // request waits, so it uses the newest image.
 class Admission {
  public:
-  Admission(RequestContext& ctx, bool from_follower) : ctx_(&ctx), from_follower_(from_follower) {}
+  Admission(RequestContext& ctx, bool from_follower, bool gets_secrets)
+      : ctx_(&ctx), from_follower_(from_follower), gets_secrets_(from_follower || gets_secrets) {}
 
   Result<Uuid> operator()(const FetchTarget& target) const {
     if (from_follower_ && !ctx_->may_act_as_node()) {
@@ -152,6 +161,7 @@ class Admission {
     if (!from_follower_ && !ctx_->may_access_topic(target.topic)) {
       return HandlerErrc::topic_authorization_failed;
     }
+    if (!gets_secrets_ && target.topic == kTenantsTopic) return HandlerErrc::topic_authorization_failed;
     const TopicImage* topic = topic_of(*ctx_->services().metadata.image(), target);
     const auto key = find_partition(topic, target.partition.value);
     if (!key) return ReplicaErrc::unknown_topic_or_partition;
@@ -163,6 +173,7 @@ class Admission {
  private:
   RequestContext* ctx_;
   bool from_follower_;
+  bool gets_secrets_;
 };
 
 Task<void> load_read_verdict(RequestContext& ctx, const FetchTarget& target) {
@@ -301,6 +312,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   if (claims_to_follow(ctx, request)) ctx.throttle = nullptr;  // Client quotas do not apply to replication.
   query.max_bytes =
       std::min<std::int64_t>({request.max_bytes, ctx.services().config.fetch_max_bytes, fetch_bytes_max(ctx)});
+  query.memory_bytes_max = ctx.session().held_records_bytes_max;
   query.min_bytes = std::min<std::int64_t>(request.min_bytes, query.max_bytes);
 
   query.access = [&ctx, follower = query.reader.follower] { return access_of(ctx, follower); };
@@ -319,7 +331,8 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   };
   const auto cancellation = std::make_shared<FetchCancellation>();
   ctx.session().waiting_fetch = cancellation;
-  FetchAdmission admission = Admission(ctx, from_follower || (is_for_repair(request) && ctx.may_act_as_node()));
+  FetchAdmission admission = Admission(ctx, from_follower || (is_for_repair(request) && ctx.may_act_as_node()),
+                                       is_meant_for_secrets(ctx, request));
   Fetcher& fetcher = ctx.services().get<BrokerServices>().fetcher;
   ctx.session().affinity.note(fetcher.shard_for(query.session));
   const auto outcome = co_await fetcher.fetch(std::move(query), std::move(admission), topic_name_of, cancellation);

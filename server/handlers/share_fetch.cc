@@ -68,8 +68,8 @@ ShareFetchQuery query_of(RequestContext& ctx, const Request& request) {
   query.acquire = {*request.member_id, request.max_records, request.batch_size,
                    request.share_acquire_mode == kRecordLimit};
   query.settings = share_partitions(ctx).settings_of(query.group_id);
-  query.max_bytes =
-      std::min<std::int64_t>({request.max_bytes, ctx.services().config.fetch_max_bytes, fetch_bytes_max(ctx)});
+  query.max_bytes = std::min<std::int64_t>({request.max_bytes, ctx.services().config.fetch_max_bytes,
+                                            fetch_bytes_max(ctx), ctx.session().held_records_bytes_max});
   query.min_bytes = std::min<std::int64_t>(request.min_bytes, query.max_bytes);
   query.deadline = ctx.services().clock.now() + std::chrono::milliseconds(request.max_wait_ms);
   query.payer = ctx.session().tenant;

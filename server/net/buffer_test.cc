@@ -136,7 +136,7 @@ TEST(BufferPool, ALargeMappingIsChargedUntilAThreadHasUnmappedIt) {
   ManualClock clock;
   Shard shard{ShardId{0}, "test", clock};
   Pool threads(1);
-  RequestMemory memory({});
+  RequestMemory memory{RequestMemory::Limits{}};
   BufferPool pool;
   pool.unmap_on(threads, memory);
   BufferRef mapping = pool.mapping(30 * kMiB);

@@ -375,6 +375,7 @@ Task<Result<>> Connection::serve(Frame frame) {
     if (!room) co_return room.error();
   }
   if (is_closed()) co_return NetErrc::closed_by_us;  // The frame may have been received before its access ended.
+  session_.held_records_bytes_max = answers_.records_bytes_max();
   auto begun = co_await begin_request_(session_, std::move(frame));
   if (!begun) co_return begun.error();
   if (session_.proxied && !session_.proxied->close_client) {

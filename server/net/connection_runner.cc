@@ -70,7 +70,7 @@ void ConnectionRunner::spawn(ShardConnections& home, std::unique_ptr<Connection>
 
 Task<void> ConnectionRunner::serve(ShardConnections& home, std::unique_ptr<Connection> connection) {
   home.open.push_back(*connection);
-  home.access.opened(connection->session());
+  home.access.opened();
   connection->set_watch(home.access);
   moves_.set_connections(home.open.size());
   const Error why = co_await connection->run();

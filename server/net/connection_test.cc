@@ -505,9 +505,18 @@ struct HeldResponsesTest : ConnectionTest {
   }
 };
 
-TEST_F(HeldResponsesTest, ClosesWhenAnUnreadResponseExceedsTheMemoryLimit) {
+TEST_F(HeldResponsesTest, ClosesWhenUnreadResponsesExceedTheMemoryLimit) {
+  struct OtherConnection final : UnsentResponses::Holder {
+    void drop_responses() override { ADD_FAILURE() << "it has not waited longest"; }
+  } other;
   run_on(shard, [&] { peer->take(1, 1); });
   send(request(ApiKey::METADATA, "large"));
+  pass(milliseconds{2});
+  EXPECT_FALSE(ended);
+  run_on(shard, [&] {
+    held->hold(other, 1);
+    held->hold(other, 0);
+  });
   pass(milliseconds{2});
   EXPECT_EQ(ended, Error(NetErrc::slow));
   EXPECT_EQ(held->bytes(), 0);

@@ -53,7 +53,7 @@ std::string framed(std::string_view body) {
 struct FrameReaderTest : ::testing::Test {
   BufferPool pool;
   ScriptedTransport transport;
-  RequestMemory unbounded{{}};
+  RequestMemory unbounded{RequestMemory::Limits{}};
   FrameReader reader{transport, pool, unbounded, unbounded.account_of("alice"), 1'000'000};
 };
 

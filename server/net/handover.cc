@@ -27,14 +27,15 @@ bool restore_tenant(Services& services, const PassedConnection& passed, Session&
 // The state has no credential, so the connection depends on the user's present one.  Returns false if it needs one that
 // does not exist.
 bool restore_proof(Services& services, const PassedConnection& passed, Session& session) {
-  if (!ends_with_credentials(session, closes_on_removal(services))) return true;
-  if (passed.sasl.is_by_token) return false;
+  const bool needs_credential = ends_with_credentials(session, closes_on_removal(services));
+  if (passed.sasl.is_by_token) return !needs_credential;
   const auto scram = auth::parse_scram_mechanism(passed.sasl.mechanism);
   if (!scram && !(passed.sasl.mechanism == "PLAIN" && passed.is_tenant_user)) return true;
   const MetadataImagePtr users = has_users_of_tenant(session) ? session.tenant->access() : services.metadata.image();
   std::optional<std::int8_t> number;
-  if (scram) number = static_cast<std::int8_t>(*scram);
+  if (scram && needs_credential) number = static_cast<std::int8_t>(*scram);
   ClientProof::of(session).password = PasswordProof::current(users->scram, session.principal.name, number);
+  session.proof->earlier_deletions = users->scram.deletions();
   return session.proof->password.has_value();
 }
 

@@ -49,7 +49,7 @@ struct IdleConnections : ::testing::Test {
   ManualClock clock;
   Shard shard{ShardId{0}, "test", clock};
   BufferPool pool;
-  RequestMemory requests{{}};
+  RequestMemory requests{RequestMemory::Limits{}};
   UnsentResponses held{0};
   TaskGroup tasks;
   BeginRequest begin_request = [](Session&, Frame frame) { return begin(std::move(frame)); };

@@ -38,7 +38,7 @@ class Outbox::Parts {
   bool add(const storage::FileSlice& slice, std::uint64_t from) {
     if (from == slice.size_bytes) return true;
     if (const ByteView bytes = storage::MemoryFile::bytes_of(slice); !bytes.empty()) return add(bytes.subspan(from));
-    ends_at_file = slice.size_bytes > kCopiedSliceBytesMax;
+    ends_at_file = slice.size_bytes > kCopiedSliceBytesMax || slice.is_cut();
     if (ends_at_file || slice.size_bytes - from > room()) return false;
     const auto copy = MutableByteView(copies_).subspan(size_bytes_, slice.size_bytes - from);
     ++reads;
@@ -133,6 +133,7 @@ std::size_t Outbox::advance(std::size_t bytes) {
 Result<std::size_t> Outbox::send_once(Transport& transport) {
   if (cursor_.slice < cursor_.read) {
     const storage::FileSlice& slice = answers_.front().slice(cursor_.external);
+    if (slice.is_cut()) return NetErrc::file_ended;
     const auto position = static_cast<std::int64_t>(slice.position + cursor_.slice);
     return transport.try_send_file(slice.file->native_handle(), position, cursor_.read - cursor_.slice);
   }

@@ -245,6 +245,13 @@ TEST_F(OutboxTest, SendsMoreSlicesThanOneCallTakes) {
   EXPECT_EQ(peer.received, expected);
 }
 
+TEST_F(OutboxTest, SendsNoByteOfASliceWhoseLogWasCutAndHasGrownAgain) {
+  push({"head", "@......", "tail"});
+  file->end_at(3);
+  EXPECT_EQ(send().error(), NetErrc::file_ended);
+  EXPECT_EQ(peer.received, expected.substr(0, 4 + 4 + 4));
+}
+
 TEST_F(OutboxTest, FailsAtTheEndOfAFileThatHasBecomeShorter) {
   push({"head", "@......", "tail"});
   ASSERT_TRUE(file->truncate(3).get());

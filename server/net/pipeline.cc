@@ -127,8 +127,8 @@ bool acts_after_removal(RequestContext& context) {
   const Session& session = context.session();
   if (session.proof == nullptr || session.is_forwarded) return false;  // The controller checks when it decides.
   if (!changes_metadata(context.api_key) && context.api_key != wire::ApiKey::CREATE_DELEGATION_TOKEN) return false;
-  return ends_with_credentials(session, closes_on_removal(context.services())) &&
-         !removed_from_cluster(*context.services().metadata.image(), session).empty();
+  const Services& services = context.services();
+  return !removed_from_cluster(*services.metadata.image(), session, closes_on_removal(services)).empty();
 }
 
 // Makes the client, or the broker that has forwarded its request, send the request again.

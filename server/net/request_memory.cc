@@ -34,6 +34,7 @@ RequestMemory::Wait::Wait(RequestMemory& memory, Lease& lease, const AccountRef&
   } else {
     account_->waits_.push_back(*this);
   }
+  memory_.watch_other_shards();
 }
 
 void RequestMemory::Wait::cancel() {
@@ -44,8 +45,27 @@ void RequestMemory::Wait::cancel() {
   memory_.end_waits_soon();
 }
 
+std::shared_ptr<LimitPart::Borrowed> RequestMemory::Common::borrowed_by(const std::string& principal) {
+  const std::lock_guard lock(mutex_);
+  std::weak_ptr<LimitPart::Borrowed>& known = borrowed_by_principal_[principal];
+  auto borrowed = known.lock();
+  if (!borrowed) known = borrowed = std::make_shared<LimitPart::Borrowed>();
+  return borrowed;
+}
+
+void RequestMemory::Common::forget_unless_used(const std::string& principal) {
+  const std::lock_guard lock(mutex_);
+  const auto known = borrowed_by_principal_.find(principal);
+  if (known != borrowed_by_principal_.end() && known->second.expired()) borrowed_by_principal_.erase(known);
+}
+
+RequestMemory::Account::Account(RequestMemory& memory, std::string principal)
+    : memory_(memory),
+      principal_(std::move(principal)),
+      part_(memory.common_->limits_.principal_bytes_max, memory.common_->shards_) {}
+
 RequestMemory::~RequestMemory() {
-  CHECK(used_ == 0);
+  CHECK(used() == 0);
   if (shard_ != nullptr) shard_->forget(*this);
 }
 
@@ -58,8 +78,11 @@ RequestMemory::AccountRef RequestMemory::account_of(std::string_view principal) 
 }
 
 void RequestMemory::Account::forget() {
-  memory_.accounts_.erase(principal_);
+  Common& common = *memory_.common_;
+  const auto entry = memory_.accounts_.extract(principal_);
+  const bool has_joined = has_joined_;
   delete this;
+  if (has_joined) common.forget_unless_used(entry.key());
 }
 
 bool RequestMemory::admits(Lease& lease, const AccountRef& new_account) {
@@ -68,8 +91,8 @@ bool RequestMemory::admits(Lease& lease, const AccountRef& new_account) {
   const auto may_exceed = [&](Lease::Bound bound, bool is_one_past) {
     return has_begun && ((lease.goes_past_ & bound) != 0 || !is_one_past);
   };
-  const bool is_principals_full = limits_.principal_bytes_max > 0 && account->used_ >= limits_.principal_bytes_max;
-  const bool is_all_full = limits_.bytes_max > 0 && used_ >= limits_.bytes_max;
+  const bool is_principals_full = account->part_.is_full();
+  const bool is_all_full = all_.is_full();
   if (is_principals_full && !may_exceed(Lease::of_principal, account->is_one_past_)) return false;
   if (is_all_full && !may_exceed(Lease::of_all, is_one_past_)) return false;
   if (is_principals_full) {
@@ -86,14 +109,17 @@ bool RequestMemory::admits(Lease& lease, const AccountRef& new_account) {
 void RequestMemory::charge(Lease& lease, const AccountRef& account, std::int64_t bytes) {
   lease.account_ = lease.account_or(account);
   lease.bytes_ += bytes;
-  lease.account_->used_ += bytes;
-  used_ += bytes;
+  Account& payer = *lease.account_;
+  if (payer.part_.would_borrow(bytes) && !std::exchange(payer.has_joined_, true))
+    payer.part_.join(common_->borrowed_by(payer.principal_));
+  payer.part_.add(bytes);
+  all_.add(bytes);
 }
 
 void RequestMemory::release(Lease& lease) {
   Account& account = *lease.account_;
-  account.used_ -= lease.bytes_;
-  used_ -= lease.bytes_;
+  account.part_.add(-lease.bytes_);
+  all_.add(-lease.bytes_);
   if ((lease.goes_past_ & Lease::of_principal) != 0) account.is_one_past_ = false;
   if ((lease.goes_past_ & Lease::of_all) != 0) is_one_past_ = false;
   if (!waiting_.empty()) end_waits_soon();
@@ -128,6 +154,15 @@ void RequestMemory::turn_ended() {
     wait->is_granted_ = true;
     wait->awaiter_.resume();
   }
+  watch_other_shards();
+}
+
+// Another shard does not tell this one when it releases borrowed memory.
+void RequestMemory::watch_other_shards() {
+  constexpr std::chrono::milliseconds kCheckInterval{10};
+  if (waiting_.empty()) return Timer::cancel();
+  if (common_->shards_ > 1 && !is_armed())
+    Shard::current()->timers().arm(*this, Shard::current()->clock().now() + kCheckInterval);
 }
 
 }  // namespace muir::server

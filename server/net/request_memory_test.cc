@@ -88,6 +88,45 @@ TEST_F(RequestMemoryTest, OneIncompleteRequestMayExceedTheLimitOfItsPrincipal) {
   EXPECT_TRUE(may_read(second));
 }
 
+TEST_F(RequestMemoryTest, APrincipalBorrowsBeyondItsReserveAndWaitsForOtherShards) {
+  const auto common = std::make_shared<RequestMemory::Common>(RequestMemory::Limits{4000, 400}, 100);
+  memory.emplace(common);
+  RequestMemory of_other_shard(common);
+  with("a", 150);
+  EXPECT_TRUE(may_read(reader("a")));
+  RequestMemory::Lease elsewhere;
+  of_other_shard.charge(elsewhere, of_other_shard.account_of("a"), 100);
+  EXPECT_TRUE(may_read(reader("b")));
+  Reader& late = reader("a");
+  ASSERT_FALSE(may_read(late));
+  start_waiting(late);
+  const auto pass_time = [&] {
+    clock.advance(std::chrono::milliseconds{20});
+    run_on(shard, [] {});
+  };
+  pass_time();
+  EXPECT_EQ(late.granted, 0);
+  elsewhere = {};
+  pass_time();
+  EXPECT_EQ(late.granted, 1);
+}
+
+TEST_F(RequestMemoryTest, ARequestThatHasBegunContinuesWhenAnotherShardReleasesMemory) {
+  const auto common = std::make_shared<RequestMemory::Common>(RequestMemory::Limits{.bytes_max = 400}, 100);
+  memory.emplace(common);
+  RequestMemory of_other_shard(common);
+  RequestMemory::Lease elsewhere;
+  of_other_shard.charge(elsewhere, of_other_shard.account_of("b"), 300);
+  ASSERT_TRUE(may_read(with("a", 10))) << "one request may exceed the limit";
+  Reader& begun = with("a", 10);
+  ASSERT_FALSE(may_read(begun));
+  start_waiting(begun);
+  elsewhere = {};
+  clock.advance(std::chrono::milliseconds{20});
+  run_on(shard, [] {});
+  EXPECT_EQ(begun.granted, 1);
+}
+
 TEST_F(RequestMemoryTest, OneIncompleteRequestMayExceedTheTotalLimit) {
   Reader& first = with("a", 39);
   Reader& second = with("b", 39);

@@ -33,6 +33,8 @@ class ResponseQueue final : private TurnEnd, private UnsentResponses::Holder {
   // Waits until all responses pushed so far have been sent, or sending has failed.
   Task<Result<>> drained();
 
+  std::int32_t records_bytes_max() const { return held_.records_bytes_max(); }
+
   bool is_drained() const { return unwritten_ == 0; }
 
   // Returns whether a request is still in progress.  Otherwise what is left waits for the end of the turn or for the

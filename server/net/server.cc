@@ -49,11 +49,6 @@ constexpr std::chrono::seconds kTenantsWaitMax{30};
 constexpr auto kBroker = static_cast<std::size_t>(NetServer::Kind::broker);
 constexpr auto kController = static_cast<std::size_t>(NetServer::Kind::controller);
 
-// Returns one shard's share of a memory limit.  Connections are distributed evenly, so the shards need no common count.
-std::int64_t share_of(std::int64_t bytes, std::size_t shards) {
-  return bytes <= 0 ? 0 : std::max<std::int64_t>(1, bytes / static_cast<std::int64_t>(shards));
-}
-
 Task<bool> has_loaded(const TenantCache& tenants) { co_return tenants.current() != nullptr; }
 
 Task<void> run_as_task(const std::function<void()>& work) {
@@ -90,14 +85,15 @@ NetServer::NetServer(Services& services, std::vector<Shard*> shards, Options opt
       tls_(services.get<CurrentTls>()),
       runner_(services, shards_, homes_, options.connection, admission_,
               [this](std::unique_ptr<Connection> connection, Error why) { return ended(std::move(connection), why); }) {
-  const auto share = [&](std::int64_t bytes) { return share_of(bytes, shards_.size()); };
-  std::vector<Shard*> serving = shards_;
-  if (options.listener_shard != nullptr) serving.push_back(options.listener_shard);
-  for (Shard* shard : serving) {
-    const RequestMemory::Limits limits{share(options.requests.bytes_max), share(options.requests.principal_bytes_max)};
-    homes_.push_back(
-        std::make_unique<ShardConnections>(services, *shard, pool_, limits, share(options.held_response_bytes_max)));
-  }
+  const auto add_homes = [&](const std::vector<Shard*>& sharing) {
+    const auto requests = std::make_shared<RequestMemory::Common>(options.requests, sharing.size());
+    const LimitPart responses(options.held_response_bytes_max, sharing.size());
+    for (Shard* shard : sharing)
+      homes_.push_back(std::make_unique<ShardConnections>(services, *shard, pool_, requests, responses));
+  };
+  add_homes(shards_);
+  // Clients must not take the memory of heartbeats and votes, so these have limits of their own.
+  if (options.listener_shard != nullptr) add_homes({options.listener_shard});
 }
 
 NetServer::~NetServer() = default;

@@ -20,9 +20,13 @@ namespace muir::server {
 // Owner: the NetServer.  Used on that shard.
 class ShardConnections {
  public:
-  ShardConnections(Services& services, Shard& s, Pool& threads, RequestMemory::Limits request_limits,
-                   std::int64_t held_bytes_max)
-      : shard(s), requests(request_limits), held_answers(held_bytes_max), handshakes(threads), access(services, open) {
+  ShardConnections(Services& services, Shard& s, Pool& threads, std::shared_ptr<RequestMemory::Common> of_requests,
+                   LimitPart of_responses)
+      : shard(s),
+        requests(std::move(of_requests)),
+        held_answers(std::move(of_responses)),
+        handshakes(threads),
+        access(services, open) {
     pool.unmap_on(threads, requests);
   }
 

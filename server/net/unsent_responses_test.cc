@@ -1,5 +1,6 @@
 #include "server/net/unsent_responses.h"
 
+#include <deque>
 #include <string>
 
 #include <gtest/gtest.h>
@@ -7,7 +8,7 @@
 namespace muir::server {
 namespace {
 
-struct Client : UnsentResponses::Holder {
+struct Client final : UnsentResponses::Holder {
   Client(UnsentResponses& held, std::string& log, char name) : held_(held), log_(log), name_(name) {}
   ~Client() { held_.hold(*this, 0); }
   void holds(std::int64_t bytes) { held_.hold(*this, bytes); }
@@ -51,10 +52,35 @@ TEST_F(UnsentResponsesTest, DoesNotCountSentBytes) {
   EXPECT_EQ(held.bytes(), 100);
 }
 
-TEST_F(UnsentResponsesTest, DropsTheResponsesOfASingleConnectionAboveTheLimit) {
+TEST_F(UnsentResponsesTest, OneConnectionExceedsTheLimitUntilAnotherNeedsMemory) {
   a.holds(101);
+  EXPECT_EQ(given_up, "");
+  b.holds(1);
   EXPECT_EQ(given_up, "a");
-  EXPECT_EQ(held.bytes(), 0);
+  EXPECT_EQ(held.bytes(), 1);
+}
+
+TEST_F(UnsentResponsesTest, OnlyOneConnectionOfAllShardsExceedsTheLimit) {
+  const LimitPart limit(100, 2);
+  UnsentResponses first(limit), second(limit);
+  Client x(first, given_up, 'x'), y(second, given_up, 'y');
+  x.holds(101);
+  y.holds(25);
+  EXPECT_EQ(given_up, "");
+  y.holds(26);
+  EXPECT_EQ(given_up, "y");
+}
+
+TEST_F(UnsentResponsesTest, ResponsesBecomeSmallerBeforeAConnectionIsClosed) {
+  for (const std::size_t shards : {1, 8, 191}) {
+    UnsentResponses of_shard(LimitPart(256 << 20, shards));
+    std::deque<Client> clients;
+    while (clients.size() < 100) clients.emplace_back(of_shard, given_up, 'x').holds(of_shard.records_bytes_max());
+    EXPECT_EQ(given_up, "") << shards;
+    EXPECT_LT(of_shard.records_bytes_max(), 1 << 20);
+    clients.clear();
+    EXPECT_GE(of_shard.records_bytes_max(), 4 << 20);
+  }
 }
 
 TEST_F(UnsentResponsesTest, DropsNothingWithoutALimit) {

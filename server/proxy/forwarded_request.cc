@@ -86,6 +86,14 @@ void report_unlisted(const Session& session, NodeId node) {
             field("listener", session.listener_name), field("not_logged_before", limiter.left_out()));
 }
 
+// Returns 0 if the request has no such field.
+std::int32_t max_bytes_of_fetch(ByteView body, std::int16_t version) {
+  constexpr std::int16_t kFirstWithMaxBytes = 3, kFirstWithoutReplicaId = 15;
+  const std::size_t position = (version < kFirstWithoutReplicaId ? 3 : 2) * sizeof(std::int32_t);
+  if (version < kFirstWithMaxBytes || body.size() < position + sizeof(std::int32_t)) return 0;
+  return load_big_endian<std::int32_t>(body.data() + position);
+}
+
 // Sends the requests that the authorization of one client request needs, and keeps their responses.
 // Owner: that request.
 class AccessCalls final : public AccessServices {
@@ -208,11 +216,13 @@ Task<Result<>> ForwardedRequest::run(bool is_large, Work work) {
   co_return result;
 }
 
-// Returns the size to which the client's quota limits the response, or 0 if it does not.
+// Returns the size to which the client's quota and the proxy's memory limit the response, or 0 if they do not.  A
+// Fetch that is small enough needs no decoding.
 std::int64_t ForwardedRequest::fetch_limit() const {
   if (!fetches_records(ctx_.api_key)) return 0;
-  const std::int64_t bytes = fetch_bytes_max(ctx_);
-  return bytes < std::numeric_limits<std::int32_t>::max() ? std::max<std::int64_t>(bytes, 1) : 0;
+  const std::int64_t bytes = std::min<std::int64_t>(fetch_bytes_max(ctx_), ctx_.session().held_records_bytes_max);
+  const bool is_small = ctx_.api_key == wire::ApiKey::FETCH && max_bytes_of_fetch(body_, ctx_.api_version) <= bytes;
+  return is_small ? 0 : std::max<std::int64_t>(bytes, 1);
 }
 
 Result<> ForwardedRequest::decode_request() {

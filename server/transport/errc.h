@@ -11,7 +11,7 @@ enum class NetErrc {
   closed_by_us,          // The connection was closed by the broker during the wait: stop.
   frame_size_invalid,    // The frame size is negative or above the current limit: close, with a log line.
   frame_unmappable,      // There is no address space left for a large frame: close, with a log line.
-  file_ended,            // A file is shorter than the range to send, because of a bug or a disk error: close.
+  file_ended,            // A file is shorter than the range to send, because its log was truncated: close.
   request_malformed,     // The request does not match its schema, or its API or version is not supported: close, with a
                          // log line.
   idle,                  // The connection was idle for connections.max.idle.ms: close.

@@ -1,12 +1,15 @@
 #include "server/config/machine/processors.h"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <fstream>
 #include <optional>
-#include <thread>
+
+#include <sched.h>
 
 #include "server/config/machine/control_group.h"
+#include "server/config/machine/memory_share.h"
 
 namespace muir::server {
 namespace {
@@ -27,6 +30,13 @@ std::optional<Quota> quota_of(const std::string& group) {
   return Quota{*quota_us, *period_us};
 }
 
+// std::thread::hardware_concurrency() counts those of the machine instead.
+unsigned processors_of_affinity() {
+  std::array<cpu_set_t, 8> mask{};  // Linux supports 8,192 processors.
+  if (::sched_getaffinity(0, sizeof mask, mask.data()) != 0) return 1;
+  return static_cast<unsigned>(CPU_COUNT_S(sizeof mask, mask.data()));
+}
+
 }  // namespace
 
 double cpu_limit(const std::string& root, unsigned allowed) {
@@ -44,9 +54,15 @@ unsigned processors_of_quota(const std::string& root, unsigned allowed) {
 }
 
 unsigned usable_processors() {
-  // The C++ library counts the processors of the affinity mask, which a cpuset limits.
-  static const unsigned kProcessors = processors_of_quota("", std::max(1U, std::thread::hardware_concurrency()));
+  static const unsigned kProcessors = processors_of_quota("", processors_of_affinity());
   return kProcessors;
 }
+
+unsigned processors_for_memory(unsigned usable, std::int64_t memory_bytes) {
+  constexpr std::int64_t kBytesPerProcessor = 256 << 20;
+  return static_cast<unsigned>(std::min<std::int64_t>(usable, 1 + memory_bytes / kBytesPerProcessor));
+}
+
+unsigned working_processors() { return processors_for_memory(usable_processors(), memory_of_this_process()); }
 
 }  // namespace muir::server

@@ -62,6 +62,15 @@ TEST_F(Processors, FollowAQuotaOfVersionOne) {
   EXPECT_EQ(count(), 2U);
 }
 
+TEST_F(Processors, WorkOnlyAsFarAsMemoryHasRoom) {
+  constexpr std::int64_t kMiB = 1 << 20;
+  EXPECT_EQ(processors_for_memory(192, 100 * kMiB), 1U);
+  EXPECT_EQ(processors_for_memory(192, 256 * kMiB), 2U);
+  EXPECT_EQ(processors_for_memory(192, 2048 * kMiB), 9U);
+  EXPECT_EQ(processors_for_memory(192, 65'536 * kMiB), 192U);
+  EXPECT_EQ(processors_for_memory(1, 65'536 * kMiB), 1U);
+}
+
 TEST_F(Processors, AreNeverMoreThanThoseThatTheProcessMayRunOn) {
   cpu_set_t allowed;
   ASSERT_EQ(::sched_getaffinity(0, sizeof allowed, &allowed), 0);

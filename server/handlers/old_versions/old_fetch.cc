@@ -63,7 +63,7 @@ class OldFetch {
     co_await run_in_background_if_large(ctx_, list);
     const Instant deadline = ctx_.services().clock.now() + std::chrono::milliseconds(request.max_wait_ms);
     request.replica_id = -1;  // A follower would not get what the log has.
-    request.max_bytes = std::min(request.max_bytes, kOldFetchBytesMax);
+    request.max_bytes = std::min(request.max_bytes, bytes_max_);
     for (int reads = 0; reads < kReadsMax && (reads == 0 || must_read_again_); ++reads) {
       const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - ctx_.services().clock.now());
       request.max_wait_ms = has_news_ ? 0 : static_cast<std::int32_t>(std::max<std::int64_t>(left.count(), 0));
@@ -173,7 +173,7 @@ class OldFetch {
   std::size_t decompressed_bytes_max() const {
     return static_cast<std::size_t>(ctx_.services().config.decompressed_batch_max_bytes);
   }
-  bool has_room() const { return bytes_ < kOldFetchBytesMax && decompressed_bytes_ < decompressed_bytes_max(); }
+  bool has_room() const { return std::cmp_less(bytes_, bytes_max_) && decompressed_bytes_ < decompressed_bytes_max(); }
 
   // As in Kafka, the partitions that were not admitted come last.
   wire::FetchResponse respond() {
@@ -196,6 +196,7 @@ class OldFetch {
 
   OldExchange& exchange_;
   RequestContext& ctx_;
+  const std::int32_t bytes_max_ = std::min(kOldFetchBytesMax, ctx_.session().held_records_bytes_max);
   std::vector<WantedPartition> wanted_;
   std::map<std::pair<std::string_view, std::int32_t>, std::size_t> indexes_;
   bool has_news_ = false;  // A partition has messages or an error, so the client should not wait.

@@ -5,6 +5,7 @@
 #include "server/broker/services/broker_services.h"
 #include "server/broker/share/share_group_service.h"
 #include "server/broker/share/share_services.h"
+#include "server/metadata/state/internal_topics.h"
 #include "server/request/services.h"
 #include "server/request/verdicts.h"
 #include "server/tenancy/audit/audit_log.h"
@@ -41,7 +42,7 @@ ErrorCode admit_share_member(RequestContext& ctx, std::optional<std::string_view
 }
 
 ErrorCode admit_share_partition(RequestContext& ctx, const TopicImage& topic, PartitionId partition) {
-  if (!ctx.may_access_topic(topic.name)) return ErrorCode::TOPIC_AUTHORIZATION_FAILED;
+  if (!ctx.may_access_topic(topic.name) || topic.name == kTenantsTopic) return ErrorCode::TOPIC_AUTHORIZATION_FAILED;
   return topic.partition(partition) == nullptr ? ErrorCode::UNKNOWN_TOPIC_OR_PARTITION : ErrorCode::NONE;
 }
 

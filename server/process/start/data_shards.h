@@ -16,7 +16,7 @@ std::size_t blocking_pool_threads(const BrokerConfig& config);
 std::size_t login_pool_threads();
 
 // Returns the data shards of a broker or proxy, as many as muir.shards says.  They are not started.
-std::vector<std::unique_ptr<Shard>> make_shards(const BrokerConfig& config);
+std::vector<std::unique_ptr<Shard>> make_shards(const BrokerConfig& config, const Clock& clock);
 
 std::vector<Shard*> pointers(const std::vector<std::unique_ptr<Shard>>& shards);
 

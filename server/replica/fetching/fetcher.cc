@@ -13,7 +13,7 @@ namespace {
 // Whether the fetch responds now: there is enough, or waiting would not improve the response.
 bool is_satisfied(const FetchPlan& plan, const std::vector<FetchItem>& items, bool has_idle_partitions) {
   const auto min_bytes = static_cast<std::uint64_t>(std::max<std::int64_t>(0, plan.min_bytes));
-  std::uint64_t bytes = 0;
+  std::uint64_t bytes = 0, memory_bytes = 0;
   bool has_readable = has_idle_partitions;
   for (const FetchItem& item : items) {
     if (item.is_refused) continue;
@@ -22,9 +22,10 @@ bool is_satisfied(const FetchPlan& plan, const std::vector<FetchItem>& items, bo
     if (read.is_remote && read.records.size_bytes > 0) return true;
     if (plan.reader.follower != kNoNode && item.wanted.high_watermark < read.high_watermark) return true;
     bytes += available_bytes(item.wanted, read, min_bytes);
+    memory_bytes += item.memory_bytes();
     has_readable = true;
   }
-  return !has_readable || bytes >= min_bytes;
+  return !has_readable || bytes >= min_bytes || memory_bytes > plan.memory_bytes_max / 2;
 }
 
 // Sets all of `item`, which may have been used before.
@@ -192,6 +193,7 @@ Task<FetchOutcome> Fetcher::run(FetchQuery& query, FetchAdmission& admission, To
   const FetchPlan plan{.replicas = &replicas_,
                        .reader = query.reader,
                        .bytes_max = static_cast<std::uint64_t>(std::max<std::int64_t>(0, query.max_bytes)),
+                       .memory_bytes_max = static_cast<std::uint64_t>(query.memory_bytes_max),
                        .watches = &context->watches(homes_),
                        .min_bytes = query.min_bytes,
                        .may_wait = query.max_wait > std::chrono::milliseconds{0},

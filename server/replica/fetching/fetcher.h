@@ -26,9 +26,10 @@ struct FetchQuery {
   FetchReader reader;
   std::chrono::milliseconds max_wait{0};  // How long to wait for min_bytes; not above zero: not at all.
   std::int64_t min_bytes = 0;
-  std::int64_t max_bytes = 0;  // Already bounded by fetch.max.bytes and the client's quota.
-  FetchGate gate;              // None: the client may have what there is.
-  CpuAccountPtr payer;         // Of what is done after a wait.
+  std::int64_t max_bytes = 0;                 // Already bounded by fetch.max.bytes and the client's quota.
+  std::int32_t memory_bytes_max = INT32_MAX;  // Of these, the records that are in memory instead of files.
+  FetchGate gate;                             // None: the client may have what there is.
+  CpuAccountPtr payer;                        // Of what is done after a wait.
   // Returns what the admission depends on.  Called once, on the session's shard.  None: on nothing.
   std::function<FetchAccess()> access;
   // Awaited on the session's shard for each partition that is not idle, before its admission.  May be empty.

@@ -250,6 +250,24 @@ TEST_F(FetcherTest, SendsTheLastWriteFromMemoryUntilTheLogIsCut) {
   EXPECT_TRUE(copy_of_first_batch().empty());
 }
 
+TEST_F(FetcherTest, LimitsTheRecordsInMemoryOfAllShardsTogetherAndNotThoseInFiles) {
+  const auto zero = open_leader(0), one = open_leader(1);
+  const auto has_both = [&] {
+    FetchQuery wanted = query({want(0), want(1)});
+    wanted.memory_bytes_max = 1;
+    const auto outcome = begin(std::move(wanted));
+    EXPECT_GT(bytes(**outcome, 0), 0u);
+    return bytes(**outcome, 1) > 0;
+  };
+  append(zero);
+  append(one);
+  EXPECT_FALSE(has_both());
+  const auto busy = open_leader(2);
+  for (std::size_t size = 0; size <= storage::RecentCopy::kBytesOfThreadMax; size += 10'000)
+    append(busy, 1, true, 10'000);
+  EXPECT_TRUE(has_both());
+}
+
 TEST_F(FetcherTest, KeepsOnlyTheNewestWritesInMemory) {
   const auto old = open_leader(0), busy = open_leader(1);
   append(old);

@@ -84,6 +84,13 @@ int fstat(int descriptor, struct stat* status) noexcept {
   return with<DiskFile>(descriptor, [&](const DiskFile& file) { return describe(file.inode(), status); });
 }
 
+// All inodes have the number 0, so a node does not notice that its disk is a copy.
+int statx(int directory, const char* path, int flags, unsigned mask, struct statx* status) noexcept {
+  SYSTEM_CALL(statx, directory, path, flags, mask, status);
+  *status = {};
+  return finish(Location::of(path).inode() ? 0 : -ENOENT);
+}
+
 int access(const char* path, int mode) noexcept {
   SYSTEM_CALL(access, path, mode);
   return finish(Location::of(path).inode() ? 0 : -ENOENT);

@@ -4,9 +4,9 @@
 #include <random>
 
 #include <pthread.h>
+#include <sched.h>
 #include <sys/random.h>
 #include <sys/resource.h>
-#include <sys/sysinfo.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 
@@ -124,9 +124,11 @@ long sysconf(int name) noexcept {
   return reinterpret_cast<long (*)(int)>(::dlsym(RTLD_NEXT, "sysconf"))(name);
 }
 
-int get_nprocs() noexcept {
-  SYSTEM_CALL(get_nprocs);
-  return kProcessors;
+int sched_getaffinity(pid_t pid, std::size_t size, cpu_set_t* mask) noexcept {
+  SYSTEM_CALL(sched_getaffinity, pid, size, mask);
+  CPU_ZERO_S(size, mask);
+  for (int cpu = 0; cpu < kProcessors; ++cpu) CPU_SET_S(cpu, size, mask);
+  return 0;
 }
 
 int uname(utsname* names) noexcept {
