@@ -5,6 +5,7 @@
 
 #include "server/metadata/image/changed_partitions.h"
 #include "server/metadata/links/link_record.h"
+#include "server/metadata/state/state_catalog.h"
 #include "server/metadata/state/system_topics.h"
 #include "server/replica/cleaning/log_cleaner.h"
 #include "server/replica/directories/log_config_of.h"
@@ -144,19 +145,20 @@ ReplicaManager::~ReplicaManager() = default;
 TopicConfig ReplicaManager::topic_config(const MetadataImage& image, StoredTopicView topic) const {
   const ConfigMap& own = image.configs.of({ConfigResourceType::TOPIC, std::string(topic.name)});
   const SystemTopic* const system = find_guarded_topic(topic.name);
-  if (own.empty() && system == nullptr) return defaults_of(config_);
+  const bool is_synced = is_synced_log(topic.name);
+  if (own.empty() && system == nullptr && !is_synced) return defaults_of(config_);
   TopicConfig config = TopicConfig::resolve(own, *config_);
   config.remote_storage_enable &= can_be_tiered(topic);
+  if (is_synced) config.flush_messages = 1;
   if (system == nullptr) return config;
   // A controller of Apache Kafka accepts any policy.
   config.cleanup_compact = system->is_compacted;
   config.cleanup_delete = !system->is_compacted;
   if (system->owner == SystemTopic::Owner::tiering) {
-    // Replicas delete their segments because of these records, so no default and no power cut may remove them.
+    // Replicas delete their segments because of these records, so no default may remove them.
     if (!own.contains("retention.bytes")) config.retention_bytes = -1;
     if (!own.contains("retention.ms")) config.retention_ms = std::chrono::milliseconds{-1};
     config.max_message_bytes = std::max(config.max_message_bytes, 1 << 20);
-    if (!own.contains("flush.messages")) config.flush_messages = 1;
   }
   return config;
 }

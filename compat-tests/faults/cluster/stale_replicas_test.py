@@ -184,14 +184,18 @@ class StaleReplicas(ClusterTest):
         described = must(first, "DescribeTopicPartitions", topics=[{"name": "logs"}])
         self.assertEqual(described.topics[0].partitions[0].eligible_leader_replicas, [])
 
-    def test_a_leader_that_no_follower_reaches_hands_over(self) -> None:
+    def test_a_leader_that_no_follower_reaches_hands_over_unless_records_would_be_lost(self) -> None:
         first, second, _ = self.start({}, THREE_BROKERS).nodes
         first.stop()
         first.settings = {"advertised.listeners": f"PLAINTEXT://127.0.0.1:{free_ports(1)[0]}"}
         first.start()
         create(second, "orders", [1, 2, 3], SAFE)
+        create(second, "logs", [1, 2, 3], SAFE)
+        append(first, "logs", acks=1)
         eventually("broker 2 leads", lambda: leader_of(second, "orders") == 2, 120)
         append(second, "orders")
+        self.assertIn("kept_for_their_records=1", first.log.read_text())
+        self.assertEqual(leader_of(second, "logs"), 1)
 
     def test_an_empty_voter_does_not_elect_a_stale_one(self) -> None:
         stale, emptied, intact = self.start({}, [BOTH_ROLES] * 3, StaticCluster).nodes

@@ -6,6 +6,11 @@
 #include "server/runtime/yield_to_loop.h"
 
 namespace muir::server {
+namespace {
+
+Task<Result<bool>> begin_hand_over(Partition& partition) { return partition.appender().begin_hand_over(); }
+
+}  // namespace
 
 // A follower that has ended is fenced before this time is over, and one that runs has fetched.
 std::chrono::milliseconds IsolationWatch::silence_max() const {
@@ -78,10 +83,19 @@ Task<bool> IsolationWatch::reaches(const std::set<NodeId>& brokers) {
 Task<void> IsolationWatch::hand_over(MetadataImagePtr before, const std::set<NodeId>& reached) {
   const Leadership led = co_await leadership_since(before);
   if (led.followers.size() < 2 || !std::ranges::includes(reached, led.followers)) co_return;
+  std::size_t kept = 0;
+  for (const PartitionKey& key : led.partitions) {
+    const auto loses_nothing = co_await replicas_.on_partition(key, &begin_hand_over);
+    if (loses_nothing && *loses_nothing) {
+      lifecycle_.assigned_to_dir(key, kLostDirectory);
+    } else {
+      ++kept;
+    }
+  }
   log_error(
       "Handing over partitions because no follower reaches this broker: check its firewall and advertised.listeners",
-      field("partitions", led.partitions.size()), field("listener", config_.inter_broker_listener_name));
-  for (const PartitionKey& key : led.partitions) lifecycle_.assigned_to_dir(key, kLostDirectory);
+      field("partitions", led.partitions.size() - kept), field("kept_for_their_records", kept),
+      field("listener", config_.inter_broker_listener_name));
 }
 
 }  // namespace muir::server

@@ -13,8 +13,8 @@ namespace muir::server {
 
 // Hands over the leadership of a broker that reaches the controller, but that no follower reaches, for example behind a
 // wrong firewall rule.  It needs two silent followers, because with one it is not known which side has the fault.
-// It must reach all of them itself: if replication is blocked everywhere, another leader would be no better, and the
-// records with acks=1 would be lost.
+// It must reach all of them itself: if replication is blocked everywhere, another leader would be no better.
+// It keeps a partition in which it has acknowledged records that the followers lack.
 // Owner: the BrokerServer; used on the first shard.
 class IsolationWatch {
  public:

@@ -1,10 +1,13 @@
 #include "server/replica/fetching/fetch_round.h"
 
 #include <algorithm>
+#include <atomic>
 #include <memory>
 #include <utility>
 
 #include <boost/container/small_vector.hpp>
+
+#include "storage/log/segment/log_encryption.h"
 
 namespace muir::server {
 namespace {
@@ -28,7 +31,19 @@ struct Round {
   const FetchPlan& plan;
   std::span<const FetchSlotId> forgotten;
   bool is_first;
+  // What they may still decrypt together.  With a limit for each shard, most of their work would be dropped.
+  mutable std::atomic<std::int64_t> memory_left = static_cast<std::int64_t>(plan.memory_bytes_max);
 };
+
+// Takes up to `wanted` bytes of the memory of a round, and returns how many.
+std::uint64_t take_memory(const Round& round, std::uint64_t wanted) {
+  const auto most = static_cast<std::int64_t>(std::min<std::uint64_t>(wanted, storage::LogEncryption::kBytesAtOnce));
+  std::int64_t left = round.memory_left, taken = 0;
+  do {
+    taken = std::clamp<std::int64_t>(left, 0, most);
+  } while (!round.memory_left.compare_exchange_weak(left, left - taken));
+  return static_cast<std::uint64_t>(taken);
+}
 
 std::uint64_t bytes_max_of(const FetchPartition& wanted) {
   return static_cast<std::uint64_t>(std::max(0, wanted.partition_max_bytes));
@@ -71,6 +86,8 @@ Task<void> read_at_home(const Round& round, ShardReplicas& home, HomeWatches& wa
     PartitionReader& reader = (*partition)->reader();
     PartitionFetch fetch = fetch_of(item->wanted, bytes_left, at_least_one_batch);
     fetch.counts_as_fetch = round.is_first;
+    const bool decrypts = (*partition)->log().encryption() != nullptr && reader.has_to_read(fetch, plan.reader);
+    if (decrypts) fetch.bytes_max = take_memory(round, fetch.bytes_max);
     Result<PartitionRead> read;
     if (reader.has_to_read(fetch, plan.reader)) {
       read = co_await reader.read(fetch, plan.reader);
@@ -79,6 +96,8 @@ Task<void> read_at_home(const Round& round, ShardReplicas& home, HomeWatches& wa
       if (read && was_idle && !round.is_first) read->is_idle = true;
       if (read && plan.may_wait) reader.update_offsets(*read);  // A follower may have moved the high watermark.
     }
+    if (decrypts)
+      round.memory_left += static_cast<std::int64_t>(fetch.bytes_max - (read ? read->records.size_bytes : 0));
     if (!read) {
       item->answer.error = read.error();
       continue;
@@ -108,19 +127,23 @@ Task<void> read_there(const Round& round, std::size_t home, const Items& items) 
 
 // Removes the records that exceed a limit, except those of the first partition that has any.  Each shard, round and
 // remote read has allowed one such partition of its own.  A later fetch returns the removed records.
-void keep_within(std::uint64_t bytes_max, std::vector<FetchItem>& items) {
-  std::uint64_t bytes_left = bytes_max;
+void keep_within(const FetchPlan& plan, std::vector<FetchItem>& items) {
+  std::uint64_t bytes_left = plan.bytes_max, memory_left = plan.memory_bytes_max;
   bool is_first = true;
   for (FetchItem& item : items) {
     storage::FileSlice& records = item.answer.read.records;
     if (records.size_bytes == 0) continue;
-    if (!is_first && records.size_bytes > std::min(bytes_left, bytes_max_of(item.wanted))) {
+    const std::uint64_t memory_bytes = item.memory_bytes();
+    const bool fits =
+        records.size_bytes <= std::min(bytes_left, bytes_max_of(item.wanted)) && memory_bytes <= memory_left;
+    if (!is_first && !fits) {
       records = {};
       item.is_stale = true;  // Read again if the fetch goes on.
       continue;
     }
     is_first = false;
     bytes_left -= std::min(records.size_bytes, bytes_left);
+    memory_left -= std::min(memory_bytes, memory_left);
   }
 }
 
@@ -163,25 +186,26 @@ Task<void> read_stale(const FetchPlan& plan, std::vector<FetchItem>& items, bool
     for (const std::size_t home : used) reads.spawn("fetch read", read_there(round, home, homes[home]));
     co_await reads.close();
   }
-  keep_within(plan.bytes_max, items);
+  keep_within(plan, items);
 }
 
 Task<void> read_remote(const FetchPlan& plan, std::vector<FetchItem>& items) {
   const auto has_records = [](const FetchItem& item) { return item.answer.read.records.size_bytes > 0; };
   const RemoteWait wait = std::ranges::any_of(items, has_records) ? RemoteWait::once : RemoteWait::always;
-  std::uint64_t bytes_left = plan.bytes_max;
+  std::uint64_t bytes_left = plan.bytes_max, memory_left = plan.memory_bytes_max;
   bool is_first = true;
   TaskGroup reads;
   for (FetchItem& item : items) {
-    if (bytes_left == 0 && !is_first) break;
+    if (std::min(bytes_left, memory_left) == 0 && !is_first) break;
     if (!has_records(item) && !item.awaits_store()) continue;
-    PartitionFetch fetch = fetch_of(item.wanted, bytes_left, std::exchange(is_first, false));
+    PartitionFetch fetch = fetch_of(item.wanted, std::min(bytes_left, memory_left), std::exchange(is_first, false));
     fetch.remote_wait = wait;
     bytes_left -= std::min(bytes_left, has_records(item) ? item.answer.read.records.size_bytes : fetch.bytes_max);
+    memory_left -= std::min(memory_left, has_records(item) ? item.memory_bytes() : fetch.bytes_max);
     if (item.awaits_store()) reads.spawn("remote read", read_from_store(plan, item, fetch));
   }
   co_await reads.close();
-  keep_within(plan.bytes_max, items);
+  keep_within(plan, items);
 }
 
 std::uint64_t available_bytes(const FetchPartition& wanted, const PartitionRead& read, std::uint64_t min_bytes) {

@@ -7,6 +7,7 @@
 #include "server/replica/fetching/fetch_watches.h"
 #include "server/replica/fetching/fetched_partition.h"
 #include "server/replica/partitions/hosted_replicas.h"
+#include "storage/disk/memory_file.h"
 
 namespace muir::server {
 
@@ -18,6 +19,7 @@ struct FetchItem {
   bool is_stale = true;     // Not read yet, or it has moved since.
   bool is_refused = false;  // It is not read at all, and comes last in the response.
 
+  std::uint64_t memory_bytes() const { return storage::MemoryFile::bytes_of(answer.read.records).size(); }
   bool awaits_store() const { return answer.read.is_remote && !answer.error; }
 };
 
@@ -26,6 +28,7 @@ struct FetchPlan {
   HostedReplicas* replicas = nullptr;
   FetchReader reader;
   std::uint64_t bytes_max = 0;
+  std::uint64_t memory_bytes_max = INT32_MAX;  // Of these, the decrypted, remote and recent records.
   // Only read_stale() uses the rest.
   FetchWatches* watches = nullptr;
   std::int64_t min_bytes = 0;

@@ -47,6 +47,17 @@ Task<void> PartitionUpkeep::trim(std::uint64_t segment_bytes_min) {
   start_if_due();
 }
 
+Task<void> PartitionUpkeep::roll_for_upload(std::int64_t age_ms, std::int64_t held_ms) {
+  if (!core_.log->tiering().must_roll(age_ms, held_ms)) co_return;
+  const auto self = core_.partition.shared_from_this();
+  const auto turn = co_await core_.changes.turn();
+  if (core_.stopped || !core_.log->tiering().must_roll(age_ms, held_ms)) co_return;
+  const auto rolled = co_await core_.log->appender().roll();
+  if (!rolled && rolled.error() != storage::Errc::disk_full) std::ignore = failures_.failed(rolled.error());
+  core_.partition.log_moved();
+  start_if_due();
+}
+
 Task<void> PartitionUpkeep::do_chores() {
   const auto self = core_.partition.shared_from_this();
   if (core_.stopped || is_doing_chores_) co_return;

@@ -28,6 +28,9 @@ class PartitionUpkeep {
   // LogRetention::roll_early().  The retention of a compacted log is left to the cleaner.
   Task<void> trim(std::uint64_t segment_bytes_min);
 
+  // Closes the active segment if LogTiering::must_roll() says so.
+  Task<void> roll_for_upload(std::int64_t age_ms, std::int64_t held_ms);
+
   // Runs LogFlusher::do_chores(), unless it is already running.
   Task<void> do_chores();
   // Called at the end of a loop turn.  Starts do_chores() if a rolled segment needs a sync.

@@ -2,6 +2,7 @@
 
 #include "compat-tests/faults/simulation/clients/batches.h"
 #include "compat-tests/faults/simulation/clients/response_checks.h"
+#include "server/metadata/state/internal_topics.h"
 #include "wire/schema/describe_producers_request.h"
 #include "wire/schema/fetch_request.h"
 #include "wire/schema/fetch_response.h"
@@ -110,10 +111,11 @@ std::optional<LogRange> read_replica(Connection& broker, const PartitionName& pa
   for (LogRange range{.isolation = isolation, .end_offset = start->topics.at(0).partitions.at(0).offset};;) {
     const std::int64_t offset = range.end_offset;
     wire::FetchRequest request{.isolation_level = static_cast<std::int8_t>(isolation)};
+    request.unknown_tagged_fields.add(server::kVerifyingFetchTag, {});
     request.topics.push_back({.topic = partition.topic});
     request.topics.front().partitions.push_back(
         {.partition = partition.index, .fetch_offset = offset, .partition_max_bytes = 256 << 10});
-    const auto response = broker.call<wire::FetchResponse>(request, 11);
+    const auto response = broker.call<wire::FetchResponse>(request, 12);
     if (!response || response->responses.empty()) return std::nullopt;
     const auto& result = sole_result(response->responses.front().partitions, "Fetch");
     if (!check_success(result.error_code, "Fetch", partition.to_string(), {wire::ErrorCode::OFFSET_OUT_OF_RANGE}))

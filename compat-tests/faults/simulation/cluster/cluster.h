@@ -41,6 +41,7 @@ struct Outage {
   Time begin{};
   Time end = kNever;
   bool stops_commits = false;  // The controllers do not reach each other.
+  bool stops_process = false;  // Otherwise the node stays up.
 };
 
 // The nodes of one cluster, and the newest state that any of them knows to be committed.

@@ -65,7 +65,7 @@ bool AcksOneWorkload::may_be_lost(std::size_t partition, const Acknowledged& rec
     if (one.begin <= record.time && cluster_.layout.host_of(one.leader.value) == record.host) last = &one;
   if (last == nullptr || last->end == kNever) return false;
   return last->is_fenced || std::ranges::any_of(cluster_.outages, [&](const Outage& outage) {
-           return outage.node == last->leader && outage.begin <= last->end &&
+           return outage.stops_process && outage.node == last->leader && outage.begin <= last->end &&
                   last->end - kReturnTimeMax <= end_with_delay(cluster_, outage);
          });
 }

@@ -9,7 +9,7 @@
 
 namespace muir::simulation {
 
-// Produces with acks=1.  A record may be lost only if its leader was replaced because it had failed, was cut off alone,
+// Produces with acks=1.  A record may be lost only if its leader was replaced because it had stopped or paused,
 // or was fenced.  check_fencing() judges the last of these.
 class AcksOneWorkload final : public Workload {
  public:

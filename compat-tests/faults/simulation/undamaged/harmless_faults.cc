@@ -18,15 +18,16 @@ namespace {
 
 constexpr Duration kLoneCutLength = 24s;
 
-void add_outage(Fault& fault, NodeId node) {
+Outage& add_outage(Fault& fault, NodeId node) {
   Outage& outage = fault.cluster.outages.emplace_back(Outage{node, now()});
   fault.at_end([&outage] { outage.end = now(); });
+  return outage;
 }
 
 // The node starts again when the fault ends.
 void take_down(Fault& fault, Node& node, bool is_killed) {
   fault.begin(node.process().name() + (is_killed ? " is killed" : " stops"));
-  add_outage(fault, node.id());
+  add_outage(fault, node.id()).stops_process = true;
   fault.try_crash(node);
   fault.raise(node.holds);
   if (!is_killed) node.stop(now() + 10s);
@@ -62,7 +63,7 @@ void restart_with_other_file(Fault& fault) {
 
 void pause_node(Fault& fault) {
   Node& node = fault.pick_node();
-  add_outage(fault, node.id());
+  add_outage(fault, node.id()).stops_process = true;
   fault.harm(node);
   fault.pause(node.process());
 }
@@ -93,8 +94,7 @@ void keep_blocked(Fault& fault) { fault.random.percent(70) ? sleep_for(fault.ran
 void block_everywhere(Fault& fault, std::uint16_t port) {
   const bool rejects = fault.random.percent(50);
   fault.begin(rejects ? "connections are reset and refused" : "packets are dropped");
-  add_outage(fault, kNoNode);
-  fault.cluster.outages.back().stops_commits = port == kControllerPort;
+  add_outage(fault, kNoNode).stops_commits = port == kControllerPort;
   if (port == kControllerPort) fault.suspend_bounds();
   for (const Node& node : fault.cluster.nodes) block_port(fault, node.machine(), port, rejects);
   keep_blocked(fault);
