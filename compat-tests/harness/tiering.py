@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from harness.paths import HARNESS
-from harness.polling import eventually, last_result
+from harness.polling import SECONDS_MAX, eventually, last_result
 from harness.record_batch import record_batch
 from harness.record_reader import HEADER, batches_of
 from harness.schema_client import TRANSIENT_ERRORS, Client, errors_in, one_batch, shortened, try_call
@@ -267,10 +267,10 @@ class Topic:
                 start = batch.last_offset + 1
         return values
 
-    def verify(self, start: int, end: int, partition: int = 0) -> None:
-        """Fails unless the log has exactly these offsets, with the values of fill()."""
+    def verify(self, start: int, end: int, partition: int = 0, seconds: float = SECONDS_MAX) -> None:
+        """Fails unless the log has exactly these offsets, with the values of fill().  Waits so long for its end."""
         assert (first := self.offset(EARLIEST, partition)) == start, f"{self.name}-{partition} starts at {first}, not {start}"
-        eventually(f"the log ends at {end}", lambda: self.offset(LATEST, partition) == end)
+        eventually(f"the log ends at {end}", lambda: self.offset(LATEST, partition) == end, seconds)
         values = self.read(start, partition)
         wrong = [offset for offset in range(start, end) if values.get(offset) != value_at(offset)]
         assert not wrong, f"wrong or missing records in {self.name}-{partition}: {shortened(wrong)}"

@@ -27,6 +27,26 @@ UploadBacklog LogTiering::backlog(Offset uploaded_end) const {
   return backlog;
 }
 
+std::shared_ptr<Segment> LogTiering::first_waiting() const {
+  const Offset from = std::max(state_.uploaded_end, local_start_offset());
+  const std::size_t index = state_.segments.floor(from);
+  if (!state_.config.is_tiered || state_.log_end_offset <= from || index == SegmentList::kNone) return nullptr;
+  return state_.segments[index];
+}
+
+// Its upload reports a segment that cannot be read.
+Task<void> LogTiering::learn_upload_wait() {
+  const auto segment = first_waiting();
+  if (segment != nullptr && !segment->knows_first_timestamp()) std::ignore = co_await segment->load_first_timestamp();
+}
+
+std::int64_t LogTiering::upload_wait_ms() const {
+  const auto segment = first_waiting();
+  if (segment == nullptr) return 0;
+  if (!state_.seen_end && state_.segments.size() > 1) return -1;
+  return std::max<std::int64_t>(state_.clock.wall_ms() - segment->first_arrival_ms(), 1);
+}
+
 // KIP-1241: either limit is enough, and a negative one is not checked.
 bool LogTiering::has_waited_for_upload(std::size_t index) const {
   const std::int64_t lag_ms = state_.config.remote_copy_lag_ms;

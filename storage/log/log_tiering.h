@@ -62,6 +62,17 @@ class LogTiering {
   }
 
   UploadBacklog backlog(Offset uploaded_end) const;
+  // Returns how long ago the first segment with records that are not uploaded got its first one.  0 if there is none,
+  // and -1 until the log has been told what the store has.
+  std::int64_t upload_wait_ms() const;
+  // Reads what that needs of a segment from before the log was opened.
+  Task<void> learn_upload_wait();
+  // As Segment::is_older_than(), for the active segment of a log that uploads.
+  bool must_roll(std::int64_t age_ms, std::int64_t held_ms) const {
+    return state_.config.uploads_segments &&
+           state_.segments.active()->is_older_than(std::min(age_ms, state_.config.segment_ms), held_ms,
+                                                   state_.clock.wall_ms());
+  }
 
   // Returns the size of the segment with the first offset that is not uploaded, if that segment is closed, stable, and
   // past remote.copy.lag.ms or remote.copy.lag.bytes.
@@ -76,6 +87,7 @@ class LogTiering {
   void restore_epochs(const std::vector<EpochEntry>& older);
 
  private:
+  std::shared_ptr<Segment> first_waiting() const;
   std::optional<std::size_t> next_upload() const;
   bool has_waited_for_upload(std::size_t index) const;
   Task<Result<ClosedSegment>> open(std::size_t index);

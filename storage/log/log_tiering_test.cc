@@ -56,6 +56,42 @@ TEST(LogTiering, ClosesTheActiveSegmentForItsUpload) {
   EXPECT_EQ((*next)->prefix.end_offset, Offset{4});
 }
 
+TEST(LogTiering, RollsByTheArrivalOfTheFirstRecordOrLaterByItsTimestamp) {
+  constexpr std::int64_t kAgeMs = 10'000, kHeldMs = 2'000;
+  for (const bool has_old_timestamp : {false, true}) {
+    TieredBench bench(0, 0);
+    bench.clock.advance(std::chrono::hours{1});
+    EXPECT_FALSE(bench.log->tiering().must_roll(kAgeMs, kHeldMs)) << "it is empty";
+    EXPECT_EQ(bench.log->tiering().upload_wait_ms(), 0);
+    ASSERT_TRUE(bench.append({.timestamp = bench.clock.wall_ms() + (has_old_timestamp ? -kAgeMs : kAgeMs)}));
+    for (std::int64_t waited_ms = 0; waited_ms <= kAgeMs; waited_ms += 1000) {
+      EXPECT_EQ(bench.log->tiering().must_roll(kAgeMs, kHeldMs), waited_ms >= (has_old_timestamp ? kHeldMs : kAgeMs));
+      EXPECT_EQ(bench.log->tiering().upload_wait_ms(), std::max<std::int64_t>(waited_ms, 1));
+      bench.clock.advance(std::chrono::seconds{1});
+    }
+  }
+}
+
+TEST(LogTiering, KnowsTheWaitOfAClosedSegmentAfterARestart) {
+  LogBench bench;
+  bench.config.is_tiered = bench.config.uploads_segments = true;
+  bench.open();
+  for (int i = 0; i < 2; ++i) {
+    ASSERT_TRUE(bench.append({.timestamp = bench.clock.wall_ms()}));
+    bench.clock.advance(std::chrono::seconds{10});
+  }
+  ASSERT_TRUE(bench.log->appender().roll().run_inline());
+  bench.close();
+  bench.open(true);
+  LogTiering& tiering = bench.log->tiering();
+  EXPECT_EQ(tiering.upload_wait_ms(), -1);
+  tiering.note_seen_in_store(Offset{0});
+  tiering.learn_upload_wait().run_inline();
+  EXPECT_GE(tiering.upload_wait_ms(), 20'000);
+  tiering.set_uploaded_end(Offset{2});
+  EXPECT_EQ(tiering.upload_wait_ms(), 0);
+}
+
 TEST(LogTiering, DoesNotWaitForTheStoreWithRecordsPastRetention) {
   TieredBench bench;
   bench.config.retention_bytes = 1;

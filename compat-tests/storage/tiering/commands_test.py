@@ -6,6 +6,7 @@ import concurrent.futures
 import json
 import threading
 import unittest
+from unittest import mock
 from typing import Any
 
 from harness.commands import try_muir
@@ -89,8 +90,9 @@ class Commands(TieredCase):
             topic.fill(3, partition)
             topic.wait_for(LATEST_TIERED, 39, partition)
         sizes = {"local_bytes": 6 * SEGMENT_BYTES, "remote_bytes": 4 * SEGMENT_BYTES, "upload_lag_bytes": 2 * SEGMENT_BYTES,
-                 "upload_lag_segments": 0}
+                 "upload_lag_segments": 0, "upload_lag_seconds": mock.ANY}
         self.assertEqual(self.result("topic", "describe", "events")["tiered"], sizes)
+        self.assertGreater(self.result("topic", "describe", "events")["tiered"]["upload_lag_seconds"], 0)
         console = Console()
         console.address = f"127.0.0.1:{self.broker.settings['muir.admin.listener']}"
         self.assertEqual(json.loads(console.exchange("GET", "/api/v1/topics/events")[1])["tiered"], sizes)

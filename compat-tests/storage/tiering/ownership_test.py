@@ -20,7 +20,7 @@ from harness.meter import cpu_seconds
 from harness.freezing import freeze
 from harness.polling import eventually
 from harness.record_batch import record_batch
-from harness.s3_mock import S3Mock, failure
+from harness.s3_mock import MockRequest, MockResponse, S3Mock, failure
 from harness.tiered_case import KEEPS_LOCAL, let_tasks_run, local_segments, metric
 from harness.tiering import EARLIEST, EARLIEST_LOCAL, LATEST_TIERED, METADATA_TOPIC, Topic, objects_in
 from storage.tiering.metadata_records import DELETE_FINISHED, DELETE_STARTED, finished_upload, segments_of
@@ -120,8 +120,18 @@ class Owners(RestoreCase):
         wait_for_trouble(node, "the store lacks the objects")
         self.assertEqual(topic.offset(LATEST_TIERED), 59)
         first, *others = sorted(store.objects)
-        for name in reversed(others):  # The owner comes first.  Without it, the broker would adopt the segments.
-            store.store(name.replace("old/", "new/"), store.objects.pop(name))
+        execute = store.execute
+
+        def copy_after_a_check(request: MockRequest) -> MockResponse:
+            """The broker has just found no owner, and next looks for segments to adopt."""
+            response = execute(request)
+            while others and request.key.endswith("/owner"):
+                name = others.pop()
+                store.store(name.replace("old/", "new/"), store.objects.pop(name))
+            return response
+
+        store.execute = copy_after_a_check
+        wait_for_trouble(node, "were released")
         self.assertIn("lacks 1 segments", self.tiered("take-over", node, "--execute", status=1))
         store.store(first.replace("old/", "new/"), store.objects.pop(first))
         self.tiered("take-over", node, "--execute")
@@ -184,6 +194,44 @@ class Owners(RestoreCase):
             original.start()
             topic.verify(0, end)
             topic.fill_store(1)
+
+    def test_a_copy_that_starts_first_changes_nothing_until_a_take_over(self) -> None:
+        original = self.start_broker()
+        topic = self.topic().create()
+        end = topic.fill_store(3)
+        self.topic("other").create().fill_store(2)
+        copy, copied = self.second_cluster("copy")
+        original.stop()
+        shutil.rmtree(copy.data)
+        shutil.copytree(original.data, copy.data)
+        objects = objects_in(self.root)
+        for _ in range(2):
+            copy.start()
+            wait_for_trouble(copy, "runs on a copy of its disk")
+            try_muir("topic", "delete", "other", "--yes", "-b", copy.address)
+            copied.verify(0, end)
+            let_tasks_run()
+            self.assertEqual(objects_in(self.root), objects)
+            copy.stop()
+        original.start()
+        topic.fill_store(2)
+        self.topic("other").verify(0, 40)
+        original.stop()
+        copy.start()
+        self.assertIn("offsets to other records", self.tiered("take-over", copy, "--execute", "--force", status=1))
+        self.assertIn("now owns", self.tiered("take-over", copy, "--execute", "--force", "--accept-loss"))
+        copied.fill_store(1)
+
+    def test_a_broker_that_has_moved_to_another_disk_needs_no_step(self) -> None:
+        _, second = self.start_cluster(kinds=["muir"] * 2)
+        topic = self.topic().create(replicas=[[2]])
+        topic.fill_store(2)
+        second.stop()
+        shutil.copytree(second.directory, self.folder / "moved")
+        shutil.rmtree(second.directory)
+        (self.folder / "moved").rename(second.directory)
+        second.start()
+        topic.fill_store(2)
 
     def test_an_old_copy_of_the_store_at_the_same_url_is_only_read(self) -> None:
         node = self.start_broker()
@@ -269,7 +317,7 @@ class Metadata(RestoreCase):
         (self.folder / "backup").rename(node.data)
         node.start()
         wait_for_trouble(node, "copied or old disks")
-        self.take_over(node)
+        self.tiered("take-over", node, "--execute", "--force", "--accept-loss")
         self.assertIn("60 79 its log has returned", self.tiered("check", node, status=4))
         self.tiered("rebuild", node, "--execute")
         topic.verify(0, topic.fill_store(3))
@@ -279,6 +327,27 @@ class Metadata(RestoreCase):
         self.restore(node, "--accept-loss")
         node.start()
         self.topic().verify(0, 100)
+
+    def test_local_segments_stay_while_their_list_has_fewer_replicas(self) -> None:
+        nodes = self.start_cluster(tiering.quick_settings(1), ["muir"] * 2)
+        topic, metadata = self.topic().create(replicas=[[1, 2]]), self.topic(METADATA_TOPIC)
+        topic.fill(3)
+        eventually("a segment is freed", lambda: any(local_segments(node, topic)[0] > 0 for node in nodes), 120, 0.02)
+        place = next(index for index in range(3) if metadata.offset(tiering.LATEST, index) > 0)
+        self.assertEqual(len(metadata.state(place).isr_nodes), 2)
+
+    def test_a_quiet_topic_is_uploaded_by_time(self) -> None:
+        node = self.start_broker({"muir.tiered.roll.ms": "1000"})
+        topic = self.topic().create(KEEPS_LOCAL)
+        end = topic.fill(0.5)
+        topic.wait_for(LATEST_TIERED, end - 1)
+        self.assertIn("All records of tiered topics are uploaded", self.tiered("check", node))
+        let_tasks_run()
+        self.assertEqual(local_segments(node, topic)[-1], end)
+        new = self.replace_by_one_node()
+        self.restore(new)
+        new.start()
+        self.topic().verify(0, end)
 
     def test_the_last_copy_of_a_segment_stays_and_is_uploaded_again(self) -> None:
         node = self.start_broker()

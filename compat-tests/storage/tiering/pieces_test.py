@@ -2,11 +2,14 @@
 # test compat/tiering/pieces tier=deep seconds=600
 """Compacted topics are uploaded in pieces, and return with a restore."""
 
+import contextlib
 import pathlib
+import subprocess
 import time
 import unittest
 
 from harness.broker_process import Broker
+from harness.commands import must_muir, try_muir
 from harness.disk.marked_records import new_key
 from harness.polling import eventually
 from harness.record_batch import record_batch
@@ -46,6 +49,39 @@ class Pieces(RestoreCase):
 
     def lost_by_check(self, node: Broker) -> str:
         return " ".join(run_tiered("check", node, "-b", node.address).stdout.split())
+
+    def test_the_key_pair_of_the_records_also_encrypts_the_state(self) -> None:
+        def readable() -> set[str]:
+            """Returns the folders or objects that show a name."""
+            found = set()
+            for path in self.root.glob("muir-clusters/*/**/*"):
+                with contextlib.suppress(OSError):
+                    if any(word in path.read_bytes() for word in (b"events", b"payslip")):
+                        found.add(path.relative_to(self.root).parts[2])
+            return found
+
+        self.settings["muir.schema.registry.enable"] = "true"
+        node = self.start_broker(self.settings)
+        self.topic().create(TABLE)
+        (schema := self.folder / "payslip.avsc").write_text('"long"')
+        must_muir("schema", "register", "payslip", schema, "-b", node.address)
+        eventually("the state is uploaded", lambda: readable() == {"cluster", "pieces"})
+        private, public = self.folder / "pair.key", self.folder / "pair.pub"
+        subprocess.run(["openssl", "genrsa", "-out", private, "2048"], check=True)
+        subprocess.run(["openssl", "rsa", "-in", private, "-pubout", "-out", public], check=True, capture_output=True)
+        pair = {"rsm.config.encryption." + key: str(value) for key, value in {
+            "enabled": "true", "key.pair.id": "one", "key.pairs": "one", "key.pairs.one.public.key.file": public,
+            "key.pairs.one.private.key.file": private}.items()}
+        node.stop()
+        node.settings |= pair
+        node.start()
+        eventually("nothing is readable", lambda: not readable())
+        node = self.replace_by_one_node(self.settings)
+        self.assert_rejected(node, 'the key pair "one" is not in')
+        node.settings |= pair
+        self.restore(node)
+        node.start()
+        eventually("the schema is back", lambda: "payslip" in try_muir("schema", "list", "-b", node.address).stdout)
 
     def test_a_new_leader_continues_the_chain_and_an_open_transaction_is_aborted(self) -> None:
         self.start_cluster(self.settings)

@@ -119,6 +119,7 @@ class Settings(StoreCase):
             "iceberg": files | {"rsm.config.segment.format": "iceberg"},
             "Did you mean rsm.config.encryption.enabled": files | {"rsm.config.encryption.enable": "true"},
             "encryption.key.pair.id": files | {"rsm.config.encryption.enabled": "true"},
+            "encryption.enabled must be true or false": files | {"rsm.config.encryption.key.pair.id": "one"},
             "key.prefix is invalid": files | {"rsm.config.key.prefix": "../"},
             "key.prefix.mask is not supported": files | {"rsm.config.key.prefix.mask": "true"},
             "num.partitions: Value must be at least 1": files | {f"{tiering.METADATA_TOPIC_KEYS}num.partitions": "0"},

@@ -189,7 +189,8 @@ Task<storage::StoreResult<bool>> PieceUploader::upload_some(const Work& work, Lo
     const auto found = co_await find_chains(work, log);
     if (!found) co_return found.error();
   }
-  const std::string key_name = work.needs_key ? key_->object : std::string(PieceChain::kWithoutKey);
+  const std::string key_name =
+      work.needs_key ? key_->object : PieceChain::key_of_store(context_.broker.owned->unchecked().key_pair_id);
   for (int count = 0; count < kPiecesPerTurn; ++count) {
     const auto read_there = [&](Partition& partition) { return read_piece(partition, log, log.chain.key == key_name); };
     const auto read = co_await context_.broker.replicas.on_partition(work.key, read_there);

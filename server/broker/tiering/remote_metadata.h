@@ -46,6 +46,11 @@ class RemoteMetadata {
   // partition has grown.
   Task<void> trim(PartitionId place);
 
+  // Returns the partition of the metadata topic that has the records about `key`, or null.
+  const PartitionRegistration* registration_of(const PartitionKey& key) const {
+    const auto place = place_of(key);
+    return place ? topic()->partition(*place) : nullptr;
+  }
   // Returns the partitions of the metadata topic that this broker leads.
   std::vector<PartitionId> led_here() const;
   // Returns the partitions with segments in one of them whose topic is not in the image.

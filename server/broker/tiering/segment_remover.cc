@@ -61,7 +61,7 @@ storage::ExpiryPlan SegmentRemover::plan_for(const TieredReplica& replica, const
                                .uploaded_end = view.uploaded_end,
                                .leader_epoch = view.leader_epoch,
                                .running_upload = replica.running_upload,
-                               .now_ms = context_.wall_ms(),
+                               .now_ms = context_.shard.clock().expiry_ms(),
                                .settled_ms = metadata_.settled_ms(),
                                .kept_start = replica.kept_start});
 }

@@ -68,10 +68,11 @@ Task<storage::StoreResult<std::string>> StoreWatch::renew_mark(const BrokerMarks
   const NodeId self = context_.settings.self;
   const std::string folder = context_.settings.local_folder;
   const bool is_first = !has_agreed_with_mark_;
-  bool is_outdated = false;
+  bool is_outdated = false, is_copied = false;
   const auto load = [&] {
     auto loaded = marks.load(self);
     is_outdated = is_first && loaded && *loaded && marks.is_outdated(**loaded, folder);
+    is_copied = is_first && loaded && *loaded && marks.is_copied(folder);
     return loaded;
   };
   const auto loaded = co_await pool_.run(load);
@@ -86,9 +87,18 @@ Task<storage::StoreResult<std::string>> StoreWatch::renew_mark(const BrokerMarks
       co_return std::string(
           "a cluster with newer metadata has used the objects, so this one runs on copied or old disks");
   }
+  if (is_copied) {
+    const bool is_in_original = co_await is_vouched_for(marks, own->broker_epoch);
+    if (!is_in_original)
+      co_return std::string(
+          "this broker runs on a copy of its disk or has moved, and no other broker shows that its cluster is the "
+          "original");
+  }
   has_agreed_with_mark_ = true;
   troubles().clear(Job::tiered_owner, marks.name_of(self));
+  const auto is_newer = [&](const auto& broker) { return stored->last_record.offset.value < broker.second->epoch; };
   const bool is_due = !stored || stored->incarnation != own->incarnation ||
+                      std::ranges::any_of(context_.image().cluster.brokers(), is_newer) ||
                       stored->last_record.offset + kRecordsPerMark <= own->last_record.offset;
   // A store that rejects writes is reported by the uploads, and deletions may still work.
   const auto write = [&] { std::ignore = marks.store(self, *own, folder); };
@@ -96,12 +106,33 @@ Task<storage::StoreResult<std::string>> StoreWatch::renew_mark(const BrokerMarks
   co_return std::string();
 }
 
+// Only a broker that may use the store writes marks.  One that has done so since this broker registered is in the same
+// cluster.
+Task<bool> StoreWatch::is_vouched_for(const BrokerMarks& marks, std::int64_t own_epoch) {
+  std::vector<NodeId> others;
+  for (const auto& [id, broker] : context_.image().cluster.brokers())
+    if (id != context_.settings.self && !broker->is_fenced) others.push_back(id);
+  for (const NodeId id : others) {
+    const auto load = [&] { return marks.load(id); };
+    const auto stored = co_await pool_.run(load);
+    if (!stored || !*stored || (*stored)->last_record.offset.value < own_epoch) continue;
+    const auto epoch_end = co_await context_.broker.end_of_metadata_epoch((*stored)->last_record.epoch);
+    const auto known = BrokerMark::of(context_.image(), id);
+    if (known && known->incarnation == (*stored)->incarnation && !known->contradicts(**stored, epoch_end))
+      co_return true;
+  }
+  co_return false;
+}
+
 // A store is this cluster's if it has most of its newest segments, or if there are none yet.
 Task<storage::StoreResult<bool>> StoreWatch::adopt(StoreClaim claim, bool may_be_marked) {
   const auto newest = co_await metadata_.some_newest_segments();
   if (!newest) co_return storage::StoreError{.message = "__remote_log_metadata cannot be read yet"};
   const OwnedStore& store = *context_.broker.owned;
+  const std::string folder = context_.settings.local_folder;
   const auto find_and_mark = [&]() -> storage::StoreResult<bool> {
+    // The segments of a store that is being moved may arrive before its owner.
+    if (!newest->empty() && BrokerMarks(store.unchecked(), claim).has_used_other_store(folder)) return false;
     std::size_t missing = 0;
     for (const auto& [partition, segment] : *newest) {
       const auto found = store.find(partition, segment);
@@ -109,6 +140,11 @@ Task<storage::StoreResult<bool>> StoreWatch::adopt(StoreClaim claim, bool may_be
       missing += found ? 0 : 1;
     }
     if (missing > newest->size() / 4) return false;
+    if (!may_be_marked) {  // The segments may have just been copied here, together with their owner.
+      const auto again = claim.check(store.unchecked());
+      if (!again) return again.error();
+      if (again->standing != StoreClaim::Standing::unmarked) return again->standing == StoreClaim::Standing::owner;
+    }
     const auto taken = may_be_marked ? claim.take_if_unmarked(store.unchecked()) : claim.take(store.unchecked());
     if (!taken) return taken.error();
     return true;

@@ -24,6 +24,7 @@ class StoreWatch {
   Task<storage::StoreResult<bool>> adopt(StoreClaim claim, bool may_be_marked);
   // Returns why the mark in the store is not from this cluster, or an empty text.
   Task<storage::StoreResult<std::string>> renew_mark(const BrokerMarks& marks);
+  Task<bool> is_vouched_for(const BrokerMarks& marks, std::int64_t own_epoch);
 
   TieringContext& context_;
   RemoteMetadata& metadata_;

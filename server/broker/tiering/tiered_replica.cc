@@ -7,7 +7,10 @@
 namespace muir::server {
 namespace {
 
-Task<Result<ReplicaView>> view_of(Partition& partition) {
+// Followers roll too, so that a new leader need not upload old records again.  While closed segments wait for the
+// store, the active one stays open: an outage must not create many small ones.
+Task<Result<ReplicaView>> view_of(Partition& partition, std::int64_t roll_ms, std::int64_t held_ms) {
+  if (!partition.log().tiering().next_upload_bytes()) co_await partition.upkeep().roll_for_upload(roll_ms, held_ms);
   if (partition.is_stopped()) co_return ReplicaErrc::not_leader_or_follower;
   co_return ReplicaView::of(partition);
 }
@@ -27,6 +30,9 @@ Task<Result<void>> tell_log(Partition& partition, ReplicaView& view, TieringLeve
   }
   view.backlog = tiering.backlog(view.uploaded_end);
   view.next_upload_bytes = tiering.next_upload_bytes();
+  const auto log = partition.shared_log();
+  co_await tiering.learn_upload_wait();
+  view.upload_wait_ms = tiering.upload_wait_ms();
   co_return ok();
 }
 
@@ -75,7 +81,9 @@ void TieredReplica::follow_removals(const TieringContext& context, const Replica
 Task<std::optional<ReplicaView>> TieredReplica::update(TieringContext& context, const RemoteMetadata& metadata,
                                                        bool counts_bytes) {
   const PartitionKey key = key_of(partition);
-  auto view = co_await context.broker.replicas.on_partition(key, &view_of);
+  const auto roll_and_view = [roll = context.settings.roll_time, held = context.settings.state_interval()](
+                                 Partition& own) { return view_of(own, roll.count(), held.count()); };
+  auto view = co_await context.broker.replicas.on_partition(key, roll_and_view);
   const storage::RemoteSegments* const segments = metadata.segments_of(key);
   if (!view || segments == nullptr) co_return std::nullopt;
   const bool has_more_epochs = storage::complete_epochs(*segments, view->history);

@@ -31,6 +31,7 @@ struct ReplicaView {
   Offset freeable_end{0};
   storage::UploadBacklog backlog;
   std::optional<std::uint32_t> next_upload_bytes;
+  std::int64_t upload_wait_ms = 0;
 };
 
 // The background work for one replica of a tiered topic on this broker.
@@ -52,7 +53,8 @@ struct TieredReplica {
   bool is_expiring = false;
   bool is_freeing = false;
   bool lacks_objects = false;
-  bool repeats_upload = false;  // The last one has failed.  Its tenant has paid for that one.
+  std::optional<Instant> awaits_list_since;  // See Tiering::may_free().
+  bool repeats_upload = false;               // The last one has failed.  Its tenant has paid for that one.
   Uuid running_upload;
   TieringLevels levels;
   // Records from here on may have been removed under a note, so their segments stay.  Nothing if there is no note.

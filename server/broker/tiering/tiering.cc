@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "server/metadata/state/deletions.h"
 #include "server/replica/directories/log_config_of.h"
 #include "server/replica/encryption/shared_keys.h"
@@ -84,7 +86,8 @@ void Tiering::follow_topic(const MetadataImage& image, const Uuid& topic_id) {
     sweeper_.note_deletion(topic_id);
     for (const auto& [index, replica] : topics_.at(topic_id)) {
       if (replica->is_leader.exchange(false)) sweeper_.note_last_leader(replica->partition);
-      for (const Job job : {Job::tiered_upload, Job::tiered_gap}) troubles().clear(job, subject_of(replica->partition));
+      for (const Job job : {Job::tiered_upload, Job::tiered_gap, Job::tiered_lag})
+        troubles().clear(job, subject_of(replica->partition));
     }
     topics_.erase(topic_id);
     return;
@@ -102,7 +105,8 @@ void Tiering::follow_topic(const MetadataImage& image, const Uuid& topic_id) {
       replica = std::make_shared<TieredReplica>(
           storage::RemotePartition{original.empty() ? topic->name.name : original, topic_id, index});
     replica->is_leader = registration.leader == context_.settings.self;
-    if (!replica->is_leader) troubles().clear(Job::tiered_upload, subject_of(replica->partition));
+    if (!replica->is_leader)
+      for (const Job job : {Job::tiered_upload, Job::tiered_lag}) troubles().clear(job, subject_of(replica->partition));
     if (!is_hosted) replicas.erase(index);
   }
 }
@@ -149,8 +153,9 @@ Task<void> Tiering::tend(ReplicaPtr replica, Instant began) {
   replica->is_updating = false;
   if (!is_read || !view || context_.is_stopping) co_return;
   report_gap(*replica, *view);
+  report_lag(*replica, *view);
   replica->follow_removals(context_, *view);
-  if (view->seen_end < view->freeable_end && !replica->is_freeing)
+  if (view->seen_end < view->freeable_end && !replica->is_freeing && may_free(*replica))
     context_.tasks.spawn("free local segments", watch_.free_segments(replica, *view));
   if (!view->next_upload_bytes || !context_.is_owner)
     troubles().clear(Job::tiered_upload, subject_of(replica->partition));
@@ -159,6 +164,45 @@ Task<void> Tiering::tend(ReplicaPtr replica, Instant began) {
   if (!view->is_leader || !context_.is_owner) co_return;
   if (view->next_upload_bytes && !replica->is_uploading) context_.tasks.spawn("upload", uploader_.run(replica));
   co_await remover_.expire(replica, std::move(*view));
+}
+
+// Nobody finds a remote segment without its record in the metadata topic.  So local copies stay until the controller
+// has given that topic as many replicas as this partition has on brokers that run.
+bool Tiering::may_free(TieredReplica& replica) {
+  constexpr std::size_t kListReplicasMax = 3;
+  constexpr std::chrono::minutes kUsualWaitMax{2};
+  const PartitionKey key = key_of(replica.partition);
+  const PartitionRegistration* const own = context_.image().topics.find(key.topic_id, key.partition);
+  const PartitionRegistration* const list = metadata_.registration_of(key);
+  if (own == nullptr || list == nullptr) return false;
+  const auto runs = [&](NodeId id) {
+    const BrokerRegistration* const broker = context_.image().cluster.broker(id);
+    return broker != nullptr && !broker->is_fenced && !contains(own->adding_replicas, id);
+  };
+  const auto wanted = std::min<std::size_t>(std::ranges::count_if(own->replicas, runs), kListReplicasMax);
+  if (list->replicas.size() - list->adding_replicas.size() >= wanted) {
+    replica.awaits_list_since.reset();
+    return true;
+  }
+  if (!replica.awaits_list_since) replica.awaits_list_since = context_.now();
+  if (*replica.awaits_list_since + kUsualWaitMax <= context_.now())
+    context_.warn(Job::tiered_metadata, "Kept local segments", replica.partition,
+                  "__remote_log_metadata has fewer replicas than this topic");
+  return false;
+}
+
+// An upload may be delayed on purpose (KIP-1241).  If only a size limits that, no time is too long.
+void Tiering::report_lag(const TieredReplica& replica, const ReplicaView& view) {
+  const storage::LogConfig& config = view.config;
+  const bool is_delayed = config.remote_copy_lag_ms != 0 && config.remote_copy_lag_bytes != 0;
+  const bool has_bound = replica.is_leader && config.uploads_segments &&
+                         !(is_delayed && config.remote_copy_lag_ms < 0 && config.remote_copy_lag_bytes > 0);
+  const std::int64_t delay_ms = is_delayed ? std::max<std::int64_t>(config.remote_copy_lag_ms, 0) : 0;
+  const std::int64_t bound_ms = (2 * context_.settings.roll_time + context_.settings.state_interval()).count();
+  troubles().set(Job::tiered_lag, subject_of(view.partition),
+                 has_bound && view.upload_wait_ms - delay_ms > bound_ms
+                     ? fmt::format("a record has waited for its upload for {} s", view.upload_wait_ms / 1000)
+                     : "");
 }
 
 void Tiering::report_gap(const TieredReplica& replica, const ReplicaView& view) {

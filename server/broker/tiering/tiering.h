@@ -48,6 +48,8 @@ class Tiering final : public RemoteLogs, public MetadataSubscriber {
   Task<void> run_rounds();
   Task<void> begin_round();
   Task<void> tend(ReplicaPtr replica, Instant began);
+  bool may_free(TieredReplica& replica);
+  void report_lag(const TieredReplica& replica, const ReplicaView& view);
   void report_gap(const TieredReplica& replica, const ReplicaView& view);
 
   TieringContext context_;

@@ -66,6 +66,7 @@ ConfigResult<TieringSettings> TieringSettings::from(const BrokerConfig& config) 
   settings.fetch_wait_max = time("remote.fetch.max.wait.ms");
   settings.list_offsets_timeout = time("remote.list.offsets.request.timeout.ms");
   settings.orphan_delay = time("muir.tiered.orphan.delay.ms");
+  settings.roll_time = time("muir.tiered.roll.ms");
   settings.copy_bytes_per_second = number("remote.log.manager.copy.max.bytes.per.second");
   settings.fetch_bytes_per_second = number("remote.log.manager.fetch.max.bytes.per.second");
   settings.copier_threads = count("remote.log.manager.copier.thread.pool.size");

@@ -33,6 +33,7 @@ struct TieringSettings {
   std::chrono::milliseconds fetch_wait_max{};
   std::chrono::milliseconds list_offsets_timeout{};
   std::chrono::milliseconds orphan_delay{};
+  std::chrono::milliseconds roll_time{};
   std::int64_t copy_bytes_per_second = 0;
   std::int64_t fetch_bytes_per_second = 0;
   std::size_t copier_threads = 0;

@@ -179,7 +179,13 @@ ConfigResult<> restore_node(const BrokerConfig& config, const TieredStore& store
   if (!plan) return invalid_config(store.description + ": " + plan.error().message);
   const MetadataImage& state = plan->backup.image;
   if (state.acls.all().size() > 0 && config.value("authorizer.class.name").value_or("").empty())
-    plan->losses.emplace_back("The ACLs would not apply, because this node has no authorizer.class.name.");
+    plan->losses.emplace_back(
+        "The ACLs would not apply, because this node has no authorizer.class.name. It needs the key to start, if only "
+        "with an empty value.");
+  const auto is_tenant = [](const auto& record) { return record.first.ends_with("/setting/secret"); };
+  if (config.is_broker && std::ranges::any_of(plan->backup.tenants, is_tenant) &&
+      !config.given().contains("muir.tenants.listeners"))
+    plan->losses.emplace_back("Every client would see all tenants, because this node has no muir.tenants.listeners.");
   if (replicas && config.is_broker && std::ranges::count(*replicas, config.node_id.value) == 0)
     plan->notes.emplace_back("This broker gets no replica, because --replicas does not name it.");
   print_restore_plan(*plan);

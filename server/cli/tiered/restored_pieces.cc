@@ -34,7 +34,7 @@ void choose_chain(const storage::RemotePartition& name, RestoredPartition& parti
   const auto found = backup.chains.find({name.topic_id, name.partition});
   if (found == backup.chains.end()) return;
   const auto opens = [&backup](const PieceChain& one) {
-    return one.key == PieceChain::kWithoutKey || one.key == backup.key.object;
+    return !one.needs_secrets_key() || one.key == backup.key.object;
   };
   for (const PieceChain& chain : found->second)
     if (opens(chain) && chain.is_complete()) partition.chain = chain;
@@ -58,7 +58,7 @@ void choose_chain(const storage::RemotePartition& name, RestoredPartition& parti
 storage::StoreResult<> visit_chain(const TieredStore& store, const ClusterBackup& backup, const PieceChain& chain,
                                    const BatchVisitor& visit) {
   const std::string folder = StoreClaim{backup.lineage}.folder(store);
-  const storage::ChunkKey* const key = chain.key == PieceChain::kWithoutKey ? nullptr : &backup.key.key;
+  const storage::ChunkKey* const key = chain.needs_secrets_key() ? &backup.key.key : nullptr;
   Offset reached{0};
   for (std::span<const LogPiece> left = chain.usable(); !left.empty();) {
     const auto some = left.first(std::min(left.size(), kPiecesAtOnce));

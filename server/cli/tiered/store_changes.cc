@@ -1,5 +1,7 @@
 #include "server/cli/tiered/store_changes.h"
 
+#include <thread>
+
 #include <fmt/format.h>
 
 #include "server/cli/tiered/cluster_backup.h"
@@ -7,6 +9,7 @@
 #include "server/config/keys/tiered_url.h"
 #include "server/metadata/state/system_topics.h"
 #include "server/metadata/tiering/broker_marks.h"
+#include "server/runtime/trouble_kinds.h"
 #include "storage/objects/segment_manifest.h"
 #include "wire/schema/describe_configs_request.h"
 #include "wire/schema/describe_configs_response.h"
@@ -85,8 +88,10 @@ operations::OperationResult<> check_owner_has_stopped(const TieredStore& store, 
   const std::int64_t age_seconds = system_clock().wall_ms() / 1000 - state->number("time.ms") / 1000;
   const std::int64_t age_seconds_min = 3 * (state->number("interval.ms") / 1000 + 1);
   if (age_seconds >= age_seconds_min) return {};
-  return rejection(fmt::format("The other cluster ran {} s ago, and may still run. Try again in {} s. {}", age_seconds,
-                               age_seconds_min - age_seconds, kAdvice));
+  return rejection(
+      fmt::format("The last owner, which may be this cluster before its move, ran {} s ago, and may still run. Try "
+                  "again in {} s. {}",
+                  age_seconds, age_seconds_min - age_seconds, kAdvice));
 }
 
 // The new owner replaces the uploaded state, and deletes the objects of the topics that it has deleted.
@@ -150,8 +155,9 @@ operations::JsonResult remove_orphans(operations::ClusterConnection& cluster, co
       [&](std::size_t i) { return store.objects->remove(names[i]); });
   if (!removed) return store_failure(store, removed.error());
   if (!names.empty() && names.size() == orphans.size())
-    found->report["is_healthy"] =
-        found->report["missing"].as_array().empty() && found->report["unlisted"].as_array().empty();
+    found->report["is_healthy"] = found->report["missing"].as_array().empty() &&
+                                  found->report["unlisted"].as_array().empty() &&
+                                  found->report["late"].as_array().empty();
   return with_outcome(found->report, "Removed " + which);
 }
 
@@ -178,6 +184,11 @@ operations::JsonResult rebuild_metadata(operations::ClusterConnection& cluster, 
 operations::JsonResult take_over_store(operations::ClusterConnection& cluster, const TieredStore& store,
                                        const StoreChangeOptions& options) {
   auto found = check_tiered_store(cluster, store, {});
+  if (found && found->verdict.standing == StoreClaim::Standing::owner) {  // The brokers may have just started.
+    cluster.report_progress("Waiting for objections of the brokers");
+    std::this_thread::sleep_for(2 * kind_of_trouble(Job::tiered_owner).delay);
+    found = check_tiered_store(cluster, store, {});
+  }
   if (!found) return found.error();
   if (!found->claim) return lacks_metadata_topic();
   if (found->verdict.standing == StoreClaim::Standing::owner)
@@ -192,6 +203,13 @@ operations::JsonResult take_over_store(operations::ClusterConnection& cluster, c
     return rejection(fmt::format(
         "The other cluster has uploaded {} segments that this one lacks. Restore again, or add --accept-loss.",
         found->newer_count));
+  if (const std::size_t later = found->report["unlisted"].as_array().size();
+      later > 0 && found->verdict.is_copy && !options.accepts_loss)
+    return rejection(
+        fmt::format("The store has {} later segments, which `muir tiered check` lists. This cluster would give their "
+                    "offsets to other "
+                    "records. Restore from the store instead, or add --accept-loss.",
+                    later));
   if (found->verdict.has_other_owner && !options.accepts_loss)
     if (const auto complete = check_has_all_topics(cluster, store, *found->claim); !complete) return complete.error();
   if (!options.executes)

@@ -14,8 +14,11 @@
 #include "server/client/links/deletion_client.h"
 #include "server/client/links/link_client.h"
 #include "server/client/tiering/remote_metadata_reader.h"
+#include "server/client/tiering/tiered_usage.h"
 #include "server/metadata/state/state_catalog.h"
+#include "server/metadata/state/system_topics.h"
 #include "server/metadata/tiering/broker_marks.h"
+#include "server/runtime/trouble_kinds.h"
 #include "storage/disk/memory_file.h"
 #include "storage/objects/segment_manifest.h"
 #include "storage/tiering/remote_segments.h"
@@ -118,6 +121,7 @@ class StoreCheck {
     find_kept_topics();
     judge_segments();
     add_losses();
+    add_upload_lag(*layout);
     return std::move(found_);
   }
 
@@ -344,6 +348,33 @@ class StoreCheck {
         covered = std::max(covered, end);
       }
     }
+  }
+
+  // The leaders judge whether the lag is too long.
+  void add_upload_lag(const operations::ClusterLayout& layout) {
+    std::vector<operations::PartitionKey> keys;
+    for (const auto& [name, topic] : layout.topics) {
+      if (!is_selected_topic(selected_, {name, topic.id}) || find_system_topic(name) != nullptr) continue;
+      for (const auto& [index, partition] : topic.partitions) keys.emplace_back(name, index);
+    }
+    const auto uploads = operations::read_offsets(cluster_, layout, keys, operations::kLatestTieredTimestamp);
+    found_.report["upload_lag_seconds"] = operations::json_known(operations::upload_lag_seconds(uploads, keys.size()));
+    std::set<std::string> subjects;
+    for (const auto& [name, index] : keys) subjects.insert(fmt::format("{}-{}", name, index));
+    std::vector<operations::OperationError> errors;
+    json::array late;
+    for (const json::value& trouble : operations::read_troubles(cluster_, layout, {}, errors)) {
+      const std::string_view kind = trouble.at("kind").as_string();
+      if (kind == kind_of_trouble(Job::tiered_upload).name)
+        found_.report["warnings"].as_array().emplace_back("An upload fails: " + operations::trouble_text(trouble));
+      if (kind != kind_of_trouble(Job::tiered_lag).name) continue;
+      if (options_.topics.empty() || subjects.contains(std::string(trouble.at("subject").as_string())))
+        late.push_back(json::object{{"partition", trouble.at("subject")}, {"problem", trouble.at("message")}});
+    }
+    for (const operations::OperationError& error : errors)
+      late.push_back(json::object{{"partition", "unknown"}, {"problem", json_text(error.to_string())}});
+    if (!late.empty()) found_.report["is_healthy"] = false;
+    found_.report["late"] = std::move(late);
   }
 
   // A broker of an earlier release does not tell the kinds.

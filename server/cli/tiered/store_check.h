@@ -22,7 +22,7 @@ inline constexpr const char* kUnusedObject = "no segment of the cluster has it";
 struct StoreFindings {
   // {"is_healthy", "store", "is_owner", "segment_count", "unverified_count", "foreign_count", "missing" and "unlisted":
   //  [{"topic", "partition", "start_offset", "last_offset", "name", "problem"}], "orphaned": [{"name", "size_bytes",
-  //  "modified_ms", "reason"}], "warnings", "not_restored"}
+  //  "modified_ms", "reason"}], "warnings", "not_restored", "upload_lag_seconds", "late": [{"partition", "problem"}]}
   boost::json::object report;
   std::vector<storage::RemoteRecord> missing;   // In the metadata, and without usable objects.
   std::vector<storage::RemoteRecord> unlisted;  // Complete and within their logs, but not in the metadata.

@@ -61,6 +61,17 @@ void show_store_findings(const boost::json::value& result, Report& report) {
   report.add_sentence(fmt::format("Checked {}: segments {}, missing or damaged {}, orphaned objects {}.",
                                   cell_text(result.at("store")), cell_text(result.at("segment_count")),
                                   missing.as_array().size(), orphaned.as_array().size()));
+  if (const auto& late = result.at("late"); !late.as_array().empty())
+    report.add_table(late, {{"LATE-PARTITION", "partition"}, {"PROBLEM", "problem"}});
+  const boost::json::value& lag = result.at("upload_lag_seconds");
+  if (lag.is_null()) {
+    report.add_sentence("It is unknown which records of tiered topics a restore would lack.");
+  } else if (lag == 0) {
+    report.add_sentence("All records of tiered topics are uploaded.");
+  } else {
+    report.add_sentence(
+        fmt::format("A restore would lack records of tiered topics from the last {} s.", cell_text(lag)));
+  }
   if (const auto& count = result.at("unverified_count"); count != 0)
     report.add_sentence(fmt::format(
         "The records of {} segments are not verified. That needs --read-records and their keys.", cell_text(count)));

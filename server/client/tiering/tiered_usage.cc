@@ -18,7 +18,6 @@ namespace muir::server::operations {
 namespace {
 
 constexpr std::chrono::milliseconds kUsageTimeMax{5'000};
-constexpr std::int64_t kLatestTieredTimestamp = -5;
 constexpr std::size_t kUsageSegmentsMax = 500'000;
 
 // A negative number is unknown.
@@ -64,6 +63,7 @@ struct PartitionTiers {
 struct TopicTiers {
   Uuid id;
   std::int64_t segment_bytes = -1;
+  std::int64_t lag_seconds = -1;
   std::map<std::int32_t, PartitionTiers> partitions;
 
   std::int64_t lag_segments_of(const PartitionTiers& partition) const {
@@ -82,7 +82,8 @@ struct TopicTiers {
     return {{"local_bytes", json_known(local)},
             {"remote_bytes", json_known(remote)},
             {"upload_lag_bytes", json_known(lag_bytes)},
-            {"upload_lag_segments", json_known(lag_segments)}};
+            {"upload_lag_segments", json_known(lag_segments)},
+            {"upload_lag_seconds", json_known(lag_seconds)}};
   }
 };
 
@@ -110,6 +111,7 @@ class TierSurvey {
     const PartitionOffsets uploads = read_offsets(cluster_, *layout, keys, kLatestTieredTimestamp);
     for (const auto* const found : {&starts, &uploads})
       errors_.insert(errors_.end(), found->errors.begin(), found->errors.end());
+    topic.lag_seconds = upload_lag_seconds(uploads, topic.partitions.size());
     for (const PartitionKey& key : keys) {
       topic.partitions[key.second].local_start = starts.of(key);
       if (uploads.offsets.contains(key)) topic.partitions[key.second].last_uploaded = uploads.of(key);
@@ -173,6 +175,16 @@ class TierSurvey {
 };
 
 }  // namespace
+
+std::int64_t upload_lag_seconds(const PartitionOffsets& uploads, std::size_t partition_count) {
+  if (uploads.upload_waits_ms.size() < partition_count) return -1;
+  std::int64_t longest_ms = 0;
+  for (const auto& [key, wait_ms] : uploads.upload_waits_ms) {
+    if (wait_ms < 0) return -1;
+    longest_ms = std::max(longest_ms, wait_ms);
+  }
+  return longest_ms / 1000 + (longest_ms % 1000 > 0 ? 1 : 0);
+}
 
 JsonResult describe_topic_with_tiers(ClusterConnection& cluster, const std::string& name) {
   auto described = describe_topic(cluster, name);

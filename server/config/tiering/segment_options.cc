@@ -13,6 +13,8 @@ namespace {
 
 ConfigResult<> read_key_pairs(const StoreOptions& options, storage::ObjectSettings& settings) {
   const bool encrypts = options.values.boolean("encryption.enabled");
+  if (options.given.contains("encryption.key.pair.id") && !options.given.contains("encryption.enabled"))
+    return options.error("encryption.enabled", "must be true or false, because encryption.key.pair.id is set");
   for (const std::string& id : options.values.list("encryption.key.pairs")) {
     const std::string stem = "encryption.key.pairs." + id;
     const auto public_key = read_named_file(options.text(stem + ".public.key.file"));

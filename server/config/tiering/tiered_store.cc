@@ -12,6 +12,7 @@
 #include "server/config/tiering/azure_options.h"
 #include "server/config/tiering/google_options.h"
 #include "server/config/tiering/s3_options.h"
+#include "server/config/tiering/sealed_state.h"
 #include "server/config/tiering/segment_options.h"
 #include "server/config/topics/topic_values.h"
 #include "storage/stores/file_store.h"
@@ -114,6 +115,10 @@ ConfigResult<TieredStore> open_tiered_store(const BrokerConfig& config, std::chr
   auto segments = storage::open_segment_store(store->objects, *settings);
   if (!segments) return invalid_config("Failed to open the tiered store: " + segments.error().message);
   store->segments = std::move(*segments);
+  store->key_pair_id = settings->key_pair_id;
+  // open_segment_store() has checked the pairs.
+  store->objects = with_sealed_state(store->objects, store->key_prefix + std::string(kClusterFolders),
+                                     *storage::KeyPairRing::parse(settings->key_pairs), settings->key_pair_id);
   store->cache_problem = problem_of_cache(settings->disk_cache_path);
   return store;
 }

@@ -9,6 +9,8 @@
 
 namespace muir::server {
 
+inline constexpr std::string_view kClusterFolders = "muir-clusters/";
+
 // The store that the keys under rsm.config. or muir.tiered.url describe.
 struct TieredStore {
   std::shared_ptr<storage::ObjectStore> objects;
@@ -18,6 +20,7 @@ struct TieredStore {
   // The causes why a file with credentials, or the directory of the chunk cache, was unusable at the opening, or empty.
   std::string credentials_problem;
   std::string cache_problem;
+  std::string key_pair_id;  // It encrypts the segments, and the objects in kClusterFolders.  Empty: nothing does.
 };
 
 // Returns the value of remote.log.storage.system.enable, which muir.tiered.url sets too.

@@ -1,7 +1,13 @@
 #include "server/metadata/tiering/broker_marks.h"
 
 #include <algorithm>
+#include <filesystem>
+#include <fstream>
 #include <vector>
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
 
 #include "storage/stores/file_store.h"
 
@@ -11,7 +17,22 @@ namespace {
 constexpr const char* kBrokerMarkPrefix = "broker-";
 constexpr const char* kLastMarkFile = "muir-tiered-mark";
 constexpr const char* kUnconfirmedKey = "unconfirmed";
+constexpr const char* kFolderKey = "folder";
 constexpr std::ptrdiff_t kUnconfirmedMax = 64;
+
+// Returns what a folder keeps over restarts, and loses when it is copied.  Some file systems renumber their inodes, so
+// those count only without a time of birth.  A snapshot of a disk keeps both, but has another path or machine.
+std::string identity_of(const std::string& folder) {
+  struct statx status{};
+  if (::statx(AT_FDCWD, folder.c_str(), 0, STATX_BTIME | STATX_INO, &status) != 0) return "";
+  const auto birth = status.stx_btime;
+  const std::string inode = (status.stx_mask & STATX_BTIME) != 0 ? fmt::format("{}.{}", birth.tv_sec, birth.tv_nsec)
+                                                                 : std::to_string(status.stx_ino);
+  std::string machine;
+  std::ifstream("/etc/machine-id") >> machine;
+  std::error_code ignored;
+  return fmt::format("{} {} {}", inode, machine, std::filesystem::canonical(folder, ignored).string());
+}
 
 // Returns the node's file, or no entries if it is about another store or owner.
 StateEntries load_last_mark(const std::string& folder, const TieredStore& store, const StoreClaim& claim) {
@@ -67,6 +88,8 @@ storage::StoreResult<> BrokerMarks::store(NodeId broker, const BrokerMark& mark,
   if (last.empty()) last = {{"owner", claim_.name}, {"store", store_.description}};
   if (std::ranges::count(last, kUnconfirmedKey, &StateEntries::value_type::first) >= kUnconfirmedMax)
     last.erase(std::ranges::find(last, kUnconfirmedKey, &StateEntries::value_type::first));
+  std::erase_if(last, [](const auto& entry) { return entry.first == kFolderKey; });
+  last.emplace_back(kFolderKey, identity_of(local_folder));
   last.emplace_back(kUnconfirmedKey, offset);
   store_last_mark(local_folder, last);
   if (auto stored = entries.store(*store_.objects, name_of(broker)); !stored) return stored;
@@ -75,7 +98,7 @@ storage::StoreResult<> BrokerMarks::store(NodeId broker, const BrokerMark& mark,
   if (last.text("incarnation") == mark.incarnation) entries.emplace_back("previous", last.text("offset"));
   entries.emplace_back("store", store_.description);
   for (auto& entry : last)
-    if (entry.first == kUnconfirmedKey) entries.push_back(std::move(entry));
+    if (entry.first == kUnconfirmedKey || entry.first == kFolderKey) entries.push_back(std::move(entry));
   store_last_mark(local_folder, entries);
   return {};
 }
@@ -86,6 +109,16 @@ bool BrokerMarks::is_outdated(const BrokerMark& stored, const std::string& local
   const StateEntries::value_type as_unconfirmed(kUnconfirmedKey, std::to_string(offset));
   const std::int64_t oldest = last.number(last.text("previous").empty() ? "offset" : "previous");
   return offset < oldest && std::ranges::count(last, as_unconfirmed) == 0;
+}
+
+bool BrokerMarks::is_copied(const std::string& local_folder) const {
+  const std::string marked_from = load_last_mark(local_folder, store_, claim_).text(kFolderKey);
+  return !marked_from.empty() && marked_from != identity_of(local_folder);
+}
+
+bool BrokerMarks::has_used_other_store(const std::string& local_folder) const {
+  const auto last = StateEntries::load(*storage::open_file_store(local_folder), kLastMarkFile);
+  return last && last->text("owner") == claim_.name && last->text("store") != store_.description;
 }
 
 storage::StoreResult<> BrokerMarks::remove_all() const {

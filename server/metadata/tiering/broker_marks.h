@@ -37,6 +37,12 @@ class BrokerMarks {
   // Returns whether this node has stored a later mark under the same URL.
   bool is_outdated(const BrokerMark& stored, const std::string& local_folder) const;
 
+  // Returns whether this node has stored its last mark from another folder or machine, so that it is a copy or has
+  // moved.
+  bool is_copied(const std::string& local_folder) const;
+  // Returns whether this node has stored its last mark under another URL.
+  bool has_used_other_store(const std::string& local_folder) const;
+
   storage::StoreResult<> remove_all() const;
 
  private:

@@ -6,7 +6,13 @@
 
 #include <fmt/format.h>
 
+#include "wire/record/crc32c.h"
+
 namespace muir::server {
+
+std::string PieceChain::key_of_store(std::string_view key_pair_id) {
+  return key_pair_id.empty() ? "plain" : fmt::format("pair-{:08x}", wire::crc32c(as_bytes(key_pair_id)));
+}
 
 std::string PieceChain::prefix_of(const Uuid& topic_id, PartitionId partition) {
   return fmt::format("{}{}/{}_", kFolder, topic_id.to_string(), partition.value);

@@ -21,7 +21,11 @@ struct LogPiece {
 
 // The pieces that a log's leaders have uploaded since one of them began at the log start.
 struct PieceChain {
-  static constexpr std::string_view kFolder = "pieces/", kWithoutKey = "plain", kBatchesEntry = "batches";
+  static constexpr std::string_view kFolder = "pieces/", kBatchesEntry = "batches";
+
+  // Returns the `key` of a chain without the operator's key.  It changes with the store's key pair, if there is one.
+  static std::string key_of_store(std::string_view key_pair_id);
+  bool needs_secrets_key() const { return key.starts_with("secrets-"); }
 
   // These two are relative to the cluster's folder.
   static std::string prefix_of(const Uuid& topic_id, PartitionId partition);
@@ -37,7 +41,7 @@ struct PieceChain {
   PartitionId partition{0};
   std::int64_t began_ms = 0;
   Offset target{0};              // The high watermark at that time.  Before it, keys are missing.
-  std::string key;               // SecretsKey::object, or kWithoutKey.
+  std::string key;               // SecretsKey::object, or the result of key_of_store().
   std::vector<LogPiece> pieces;  // Sorted.
 };
 

@@ -8,8 +8,6 @@
 
 namespace muir::server {
 
-inline constexpr std::string_view kClusterFolders = "muir-clusters/";
-
 // Says which objects of a store a cluster uses, and under which name it may own them (ADR 141).
 struct StoreClaim {
   enum class Standing : std::uint8_t { owner, reader, unmarked };
