@@ -132,8 +132,9 @@ class Hold(SwitchCase):
     def test_writes_wait_and_a_cancellation_releases_them_in_order(self) -> None:
         self.start(self.keys)
         held = {request: self.pair() for request in (
-            produce(), request_frame("OffsetCommit", 7), request_frame("ConsumerGroupHeartbeat", 1), request_frame("ShareFetch", 1),
-            request_frame("JoinGroup", 5), request_frame("Metadata", 4, topics=[{"name": "new"}]))}
+            produce(), request_frame("OffsetCommit", 7), request_frame("ConsumerGroupHeartbeat", 1),
+            request_frame("ShareFetch", 1, max_bytes=1000), request_frame("JoinGroup", 5),
+            request_frame("Metadata", 4, topics=[{"name": "new"}]))}
         self.link.enter("holding")
         for request, (client, _) in held.items():
             client.send(request)
@@ -186,7 +187,7 @@ class Hold(SwitchCase):
     def test_late_responses_reach_the_client_only_after_a_cancellation(self) -> None:
         self.start(self.keys)
         for outcome, expected in ("copying", self.RESPONSE), ("promoted", None):
-            waiting = [self.in_flight(request_frame(name, 4)) for name in ("Fetch", "JoinGroup")]
+            waiting = [self.in_flight(request) for request in (request_frame("Fetch", 4, max_bytes=1000), request_frame("JoinGroup", 4))]
             self.link.enter("holding")
             for _, broker in waiting:
                 broker.send(self.RESPONSE)

@@ -10,6 +10,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from harness.cluster.cluster import Cluster, Node
+from harness.cluster.machines import Machine
 from harness.cluster.zookeeper import RELEASES, ZooKeeperCluster
 from harness.commands import try_muir
 from harness.free_ports import free_ports
@@ -57,7 +58,7 @@ class Side:
     """
 
     def __init__(self, folder: pathlib.Path, kind: str, size: int, settings: Mapping[str, str], has_tenants: bool = False,
-                 controllers: int = 0, first_id: int = 1) -> None:
+                 controllers: int = 0, first_id: int = 1, machines: Sequence[Machine] = ()) -> None:
         self.kind = kind
         keys = default_settings(size, kind == "muir") | dict(settings)
         release = kind.removeprefix("kafka-")
@@ -65,7 +66,7 @@ class Side:
             self.cluster: Cluster = ZooKeeperCluster(folder, release, size, keys)
         else:
             roles = ["broker"] * size + ["controller"] * controllers if controllers else []
-            self.cluster = Cluster(folder, keys, [kind] * (size + controllers), roles=roles, first_id=first_id)
+            self.cluster = Cluster(folder, keys, [kind] * (size + controllers), machines, roles, first_id=first_id)
         self.nodes = self.cluster.nodes
         for node in self.cluster.all_nodes:
             node.settings = dict(keys)

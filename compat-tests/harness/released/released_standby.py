@@ -83,7 +83,7 @@ class Owner:
         """Returns the first offset and the end of a topic, after a check of all its records."""
         with self.topic(name) as topic:
             start, end = topic.offset(EARLIEST), topic.offset(tiering.LATEST)
-            topic.verify(start, end)
+            topic.verify(start, end, seconds=0)  # If a copy has grown meanwhile, the caller reads it again.
         return [start, end]
 
     def schemas(self) -> dict[str, Any]:

@@ -96,6 +96,9 @@ def rehearse_and_fail_over(count: int, nodes: int) -> None:
         ends = {one["topic"]: one["begin"] for one in report["ends"]}
         assert ends == {"own": 0} | {f"{name}__orders": len(values) for name, values in host.written.items()}, ends
         host.expect(west)
+        assert "suspended" in west.muir("tenant", "describe", names[1])
+        assert [one["command"] for one in report["restrictions"]] == [f"muir tenant resume {names[1]}"], report
+        west.muir("tenant", "resume", names[1])
         host.create(west, "newcomer")
         host.work(west, [*names, "newcomer"], b"after the failover")
         east.cluster.start()

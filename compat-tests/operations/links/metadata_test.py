@@ -82,7 +82,7 @@ class Metadata(unittest.TestCase):
         m.add_acl(linked.source, "admin", "kafka-cluster", m.ALL)
         m.assert_refused(linked, "ends allow.everyone.if.no.acl.found")
         m.add_acl(linked.destination, "ANONYMOUS", "kafka-cluster", m.ALL)
-        linked.create(m.FAST)
+        linked.link("create", *linked.definition(m.FAST), "--accept", "acls-unenforced")
         m.becomes(lambda: len(m.acls(linked.destination)), 2)
         m.add_acl(linked.source, "*", "kafka-cluster", m.CLUSTER_ACTION, m.DENY)
         m.wait_for_problem(linked, "could lock out")
@@ -101,7 +101,7 @@ class Metadata(unittest.TestCase):
         m.add_acl(source, "link", "kafka-cluster", m.DESCRIBE)
         m.ask(destination, "UpdateFeatures", feature_updates=[{"feature": "share.version", "max_version_level": 0, "upgrade_type": 2}])
         expected = {("error", "name-taken", "taken"), ("error", "permission", "closed"), ("warning", "passwords", "alice"),
-                    ("warning", "permission", "quotas"), ("warning", "acls", ""), ("warning", "feature-level", "share.version"),
+                    ("warning", "permission", "quotas"), ("error", "acls-unenforced", ""), ("warning", "feature-level", "share.version"),
                     ("note", "delegation-tokens", "")}
         m.becomes(lambda: expected - m.findings(linked, *linked.definition(login, address)), set())
         m.assert_refused(linked, "needs Read on the topic closed", login, address)
@@ -113,14 +113,14 @@ class Metadata(unittest.TestCase):
         m.assert_refused(linked, "this cluster itself", source=destination.bootstrap)
 
         m.add_acl(source, "link", "closed", m.ALL)
-        linked.create(login | {"topics": "orders,closed"}, address)
+        linked.link("create", *linked.definition(login | {"topics": "orders,closed"}, address), "--accept", "acls-unenforced")
         linked.wait_until_copied("orders", "closed")
         m.remove_acls(source, "closed")
         m.wait_for_problem(linked, "needs Describe on the topic closed")
         self.assertIn("closed", destination.topics())
         linked.name = "second"
         m.assert_refused(linked, "overlaps the link move", {"topics": "o.*"})
-        linked.create({"topics": "payments"})
+        linked.link("create", *linked.definition({"topics": "payments"}), "--accept", "acls-unenforced")
 
     def test_wrong_metadata_changes_no_copy(self) -> None:
         linked = Linked()

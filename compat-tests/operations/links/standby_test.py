@@ -4,10 +4,12 @@
 
 import contextlib
 import shutil
+import subprocess
 import time
 import unittest
 from typing import Any
 
+from harness.broker_process import muir_program
 from harness.cluster.link_side import SECONDS_MAX, Side
 from harness.links import Linked
 from harness.polling import eventually
@@ -112,25 +114,52 @@ class Standby(unittest.TestCase):
         self.assertEqual(rows(linked.destination), {"kept": "old", "deleted": "", "changed": "new"})
         self.assertEqual(linked.destination.batches("table")[:3], before)
 
-    def test_closing_the_primary_does_not_close_the_standby(self) -> None:
+    def test_a_failover_keeps_restrictions_and_names_the_commands_that_lift_them(self) -> None:
         linked = self.start(source_settings=m.AUTHORIZER, destination_settings=m.AUTHORIZER)
         source, standby = linked.source, linked.destination
-        m.add_acl(source, "alice", "orders")
-        m.becomes(lambda: m.acls(standby), {("alice", "orders")})
+        odd_name = "-o'dd $(false)\n\u00e9"
+
+        def state() -> tuple[object, ...]:
+            return m.acls(standby), m.quotas(standby), m.own_settings(standby, m.TOPIC, "orders")
+
+        for user in "alice", odd_name:
+            m.add_acl(source, user, "orders")
+        m.add_acl(source, "pardoned", "payroll", m.ALL, m.DENY)
+        m.set_quota(source, None, 1e9)
+        m.becomes(state, ({("alice", "orders"), (odd_name, "orders"), ("pardoned", "payroll")}, {None: 1e9}, {}))
+        m.remove_acls(source, "payroll")
         m.remove_acls(source, "orders")
         m.add_acl(source, "*", "*", m.ALL, m.DENY)
-        m.set_quota(source, "alice", 1)
+        m.set_quota(source, odd_name, 1)
         m.set_settings(source, m.TOPIC, "orders", {"max.message.bytes": "1"})
-        m.becomes(lambda: (m.acls(standby), m.quotas(standby), m.own_settings(standby, m.TOPIC, "orders")),
-                  ({("*", "*")}, {"alice": 1}, {"max.message.bytes": "1"}))
+        closed = ({("*", "*")}, {None: 1e9, odd_name: 1}, {"max.message.bytes": "1"})
+        m.becomes(state, closed)
         self.assertIn(("note", "recent-restriction", ""), m.findings(linked))
         source.nodes[0].kill()
         with logs.stopped(standby.nodes[0]):
             pass
-        warnings = linked.link("failover", "--yes")["warnings"]
-        self.assertEqual(len(warnings), 5, warnings)  # The quota has two rates.
-        self.assertEqual((m.acls(standby), m.quotas(standby)), ({("alice", "orders")}, {}))
+        report = linked.link("failover", "--yes")
+        self.assertEqual((state(), report["warnings"]), (closed, []))
+        self.assertNotIn("pardoned", str(report))
+        commands = [one["command"] for one in report["restrictions"]]
+        printed = [line.strip() for line in standby.muir("link", "report", linked.name).splitlines()]
+        self.assertEqual([line for line in printed if line.startswith("muir ")], commands)
+        for command in commands:
+            script = f'muir() {{ "$0" "$@" -b {standby.bootstrap}; }}; {command}'
+            subprocess.run(["bash", "-c", script, muir_program()], check=True, timeout=SECONDS_MAX, stdout=subprocess.DEVNULL)
+        m.becomes(lambda: (state()[0], odd_name in state()[1], state()[2]), ({("alice", "orders"), (odd_name, "orders")}, False, {}))
         standby.produce("orders", [b"three"])
+
+    def test_a_link_that_is_no_standby_also_names_restrictions(self) -> None:
+        linked = self.start(m.FAST, source_settings=m.AUTHORIZER, destination_settings=m.AUTHORIZER)
+        m.add_acl(linked.source, "*", "orders", m.ALL, m.DENY)
+        m.becomes(lambda: m.acls(linked.destination), {("*", "orders")})
+        self.assertEqual([one["change"] for one in linked.link("failover", "--yes")["restrictions"]],
+                         ["the new ACL DENY ALL on TOPIC orders for User:*"])
+
+    def test_a_link_has_no_setting_that_undoes_restrictions(self) -> None:
+        refused = self.start().try_link("alter", "--set", "failover.undo.ms=1000")
+        self.assertIn("no setting failover.undo.ms", refused.stderr)
 
     def test_a_new_link_after_a_failover_is_a_full_standby(self) -> None:
         linked = self.start(source_settings=m.AUTHORIZER, destination_settings=m.AUTHORIZER)

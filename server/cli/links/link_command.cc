@@ -39,7 +39,10 @@ operations::OperationResult<LinkCall> definition_call(const LinkArguments& given
   const bool is_existing = given.verb == "check" && settings->empty();
   if (!is_existing && !settings->contains("source.bootstrap.servers"))
     return invalid_argument("Give --source HOST:PORT, or a --source-config with bootstrap.servers.");
-  return LinkCall{given.name, given.verb, to_link_json(LinkDefinition{*settings, given.is_confirmed})};
+  return LinkCall{
+      given.name, given.verb,
+      to_link_json(LinkDefinition{
+          .settings = *settings, .is_confirmed = given.is_confirmed, .accepted = given.switching.accepted})};
 }
 
 // The brokers of an earlier release do not know what they leave out.  They say that they do not know the call only
@@ -66,7 +69,8 @@ JsonResult run_examination(LinkClient& client, const LinkArguments& given) {
 JsonResult run_alteration(LinkClient& client, const LinkArguments& given) {
   auto settings = given.source.settings();
   if (!settings) return settings.error();
-  if (settings->empty()) return invalid_argument("Give --set, --source or --source-config.");
+  if (settings->empty() && given.switching.accepted.empty())
+    return invalid_argument("Give --set, --source, --source-config or --accept.");
   if (!given.source.source_config.empty()) {
     const auto before = client.status(given.name);
     if (!before) return before.error();
@@ -76,7 +80,9 @@ JsonResult run_alteration(LinkClient& client, const LinkArguments& given) {
     }
   }
   return as_json(client.change(
-      {given.name, "alter", to_link_json(LinkDefinition{.settings = *settings, .skips_check = given.skips_check})}));
+      {given.name, "alter",
+       to_link_json(LinkDefinition{
+           .settings = *settings, .skips_check = given.skips_check, .accepted = given.switching.accepted})}));
 }
 
 JsonResult run_status(LinkClient& client, const LinkArguments& given) {
@@ -233,6 +239,11 @@ struct LinkVerbs {
   }
 };
 
+void add_accept_option(const Command& command, SwitchOptions& options) {
+  command.add("--accept", options.accepted, "CODE of a finding that must not stop it; may be repeated")
+      .take_one_value();
+}
+
 void add_copying_verbs(const LinkVerbs& to) {
   using namespace link_reports;
   const Command create = to.add(run_examination, show_creation,
@@ -253,6 +264,7 @@ void add_copying_verbs(const LinkVerbs& to) {
                                {"alter", "Change settings of a link; an empty value removes one",
                                 "muir link alter move --set max.bytes.per.second=50000000"});
   to.given->source.add_to(alter);
+  for (const Command& command : {create, check, alter}) add_accept_option(command, to.given->switching);
   alter.add_flag("--no-check", to.given->skips_check, "Store a new address or login without trying it");
   to.add(run_status, show_status,
          {"status", "Show the lag and the remaining time of a link, or list all", "muir link status move --wait"})
@@ -289,13 +301,15 @@ void add_promotion_verbs(const LinkVerbs& to) {
                              .exit_code = exit_code_of_switch}),
                      to.given->switching);
   to.add(run_phase_change, show_phase, {"cancel", "Cancel a switch that is not committed", "muir link cancel move"});
-  to.add(run_failover, show_promotion,
-         {.name = "failover",
-          .description = "Make the copies writable without the source; what was not copied is lost",
-          .example = "muir link failover standby --yes",
-          .effect = kDestructive})
-      .add_flag("--skip-offline", to.given->switching.skips_offline,
-                "Do not wait for partitions that take no writes here");
+  const Command failover =
+      to.add(run_failover, show_promotion,
+             {.name = "failover",
+              .description = "Make the copies writable without the source; what was not copied is lost",
+              .example = "muir link failover standby --yes",
+              .effect = kDestructive});
+  failover.add_flag("--skip-offline", to.given->switching.skips_offline,
+                    "Do not wait for partitions that take no writes here");
+  add_accept_option(failover, to.given->switching);
   const Command drill = to.add(run_drill, show_drill,
                                {.name = "drill",
                                 .description = "Rehearse a failover; the source and its clients go on",

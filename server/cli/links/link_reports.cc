@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include "server/config/files/config_text.h"
@@ -162,6 +163,27 @@ std::string ranges_cell(const json::value& ranges) {
 
 std::string outcome_cell(const json::value& is_committed) { return is_committed.as_bool() ? "committed" : "aborted"; }
 
+std::string access_sentence(std::int64_t copied_at_ms) {
+  constexpr std::int64_t kSecondsMax = std::int64_t{1} << 36;  // The conversion throws far beyond that.
+  const std::string when = copied_at_ms < 0 ? "an unknown time"
+                                            : fmt::format("{:%Y-%m-%d %H:%M:%S} UTC",
+                                                          fmt::gmtime(std::min(copied_at_ms / 1000, kSecondsMax)));
+  return fmt::format("ACLs, quotas and tenants were last copied at {}. Repeat here what the source has revoked since.",
+                     when);
+}
+
+void add_restrictions(const std::vector<KeptRestriction>& restrictions, Report& report) {
+  if (restrictions.empty()) return;
+  report.add_sentence(
+      "A failover keeps these restrictions of the hour before it. If one was only meant to close the source, run its "
+      "command after the failover, with the address of this cluster:");
+  for (const KeptRestriction& one : restrictions) {
+    const std::string whose = one.tenant.empty() ? "" : ", as an administrator of the tenant " + one.tenant;
+    report.add_sentence(fmt::format("To lift {}{}:", one.change, whose));
+    report.add_sentence("  " + one.command);
+  }
+}
+
 void add_transactions(const json::value& transactions, Report& report) {
   if (transactions.as_array().empty()) return report.add_sentence("The promotion ended no transaction.");
   report.add_sentence("The promotion ended these transactions:");
@@ -249,6 +271,7 @@ void show_promotion(const json::value& result, Report& report) {
                           : "Promoted by a switch.");
   if (!promotion.not_copied.empty())
     report.add_sentence(fmt::format("Not copied: {}.", fmt::join(promotion.not_copied, "; ")));
+  if (promotion.is_failover) report.add_sentence(access_sentence(promotion.access_copied_at_ms));
   if (promotion.may_lack_state)
     report.add_sentence("The link had not finished its first pass. Topics, groups and transactions may be missing.");
   std::vector<Column> columns{{"TOPIC", "topic"}, {"PARTITION", "partition"}, {"COPY-END", "begin"}};
@@ -256,6 +279,8 @@ void show_promotion(const json::value& result, Report& report) {
   report.add_table(rows_of(promotion.ends), columns);
   add_cut_offsets(promotion.cut_offsets, report);
   add_transactions(result.at("transactions"), report);
+  add_restrictions(promotion.restrictions, report);
+  for (const std::string& warning : promotion.warnings) report.add_sentence("Warning: " + warning);
 }
 
 void show_drill(const json::value& result, Report& report) {

@@ -20,6 +20,8 @@ LinkCall deletion_call(std::string_view verb, const Body& body) {
   return {"topics", std::string(verb), to_link_json(body)};
 }
 
+inline constexpr std::string_view kNewReadersFinding = "new-readers";
+
 // A client's request.  It selects the deletions that match all given fields.
 struct DeletionQuery {
   std::string topic;  // For protections it is a pattern.
@@ -28,8 +30,9 @@ struct DeletionQuery {
   std::string tenant;  // The operator then uses the names of this tenant.
   std::string new_name;
   bool accepts_loss = false;
+  std::string accepted;  // Empty, or kNewReadersFinding.
 };
-BOOST_DESCRIBE_STRUCT(DeletionQuery, (), (topic, id, since_ms, tenant, new_name, accepts_loss))
+BOOST_DESCRIBE_STRUCT(DeletionQuery, (), (topic, id, since_ms, tenant, new_name, accepts_loss, accepted))
 
 struct KeptLogsQuery {
   std::vector<Uuid> ids;
@@ -118,11 +121,12 @@ struct DeletionChange {
   bool is_of_tenant = false;
   std::int32_t broker = -1;  // It reports the defaults of its file: see server/metadata/state/retention.h.
   std::map<std::string, std::string> file_defaults;
-  std::string removed_prefix;  // That of a deleted tenant: see resources_left_of().
+  std::string removed_prefix;                         // That of a deleted tenant: see resources_left_of().
+  std::map<std::string, std::string> tenant_readers;  // By the id of a note.  One that has them keeps them.
 };
 BOOST_DESCRIBE_STRUCT(DeletionChange, (),
                       (user, losing_records, returning, purged, returns, prepared_ms, ended, producer_id, is_commit,
-                       protections, is_of_tenant, broker, file_defaults, removed_prefix))
+                       protections, is_of_tenant, broker, file_defaults, removed_prefix, tenant_readers))
 
 struct DeletionOutcome {
   std::int64_t metadata_end = 0;

@@ -114,6 +114,7 @@ LinkRecord link_of_configs(std::string_view name, const ConfigMap& configs) {
     for (const auto& [mark, member] : kLinkMaps)
       if (key.starts_with(mark)) (link.*member)[std::string(key.substr(mark.size()))] += value;
   }
+  link.settings.erase("failover.undo.ms");  // Releases up to 0.3 have stored it.
   return link;
 }
 
@@ -212,8 +213,8 @@ bool is_standby(const LinkRecord& link) {
 bool carries_tenants(const LinkRecord& link) { return is_enabled(link, "tenants.enable", false); }
 
 std::int16_t links_level_of(const LinkRecord& link) {
-  constexpr std::string_view kKeysOfLevel2[] = {"failover.undo.ms", "source.secrets.file", "standby",
-                                                "tenants.enable",   "transactional.ids",   "transactional.ids.exclude"};
+  constexpr std::string_view kKeysOfLevel2[] = {"source.secrets.file", "standby", "tenants.enable", "transactional.ids",
+                                                "transactional.ids.exclude"};
   const auto is_set = [&link](std::string_view key) { return link.settings.contains(key); };
   return is_in_drill(link) || std::ranges::any_of(kKeysOfLevel2, is_set) ? 2 : 1;
 }

@@ -14,12 +14,13 @@ namespace muir::server {
 
 // The verbs `create`, `check`, `alter`, `resume` and `reverse`.  A `check` without settings examines an existing link.
 struct LinkDefinition {
-  ConfigMap settings;         // For `alter`, an empty value removes a key.
-  bool is_confirmed = false;  // Without it `reverse` only returns its plan.
-  bool skips_check = false;   // `alter` stores a login without trying it.
-  bool accepts_loss = false;  // `resume` follows a source that has lost data.
+  ConfigMap settings;                 // For `alter`, an empty value removes a key.
+  bool is_confirmed = false;          // Without it `reverse` only returns its plan.
+  bool skips_check = false;           // `alter` stores a login without trying it.
+  bool accepts_loss = false;          // `resume` follows a source that has lost data.
+  std::vector<std::string> accepted;  // The link keeps these codes of dangers, which then stop nothing.
 };
-BOOST_DESCRIBE_STRUCT(LinkDefinition, (), (settings, is_confirmed, skips_check, accepts_loss))
+BOOST_DESCRIBE_STRUCT(LinkDefinition, (), (settings, is_confirmed, skips_check, accepts_loss, accepted))
 
 enum class LinkSeverity : std::uint8_t { note, warning, error };  // An error prevents the link or the switch.
 BOOST_DESCRIBE_ENUM(LinkSeverity, note, warning, error)
@@ -197,6 +198,14 @@ struct EndedTransaction {
 };
 BOOST_DESCRIBE_STRUCT(EndedTransaction, (), (transactional_id, producer_id, is_committed, may_be_partial, partitions))
 
+// A recent change that restricts clients, and that a link has copied.
+struct KeptRestriction {
+  std::string change;
+  std::string command;  // Lifts it.  For a shell, and without the options of the connection.
+  std::string tenant;   // If it is not empty, an administrator of this tenant has to run the command.
+};
+BOOST_DESCRIBE_STRUCT(KeptRestriction, (), (change, command, tenant))
+
 // The verb `report` returns it after a promotion.
 struct PromotionReport {
   bool is_failover = false;
@@ -205,13 +214,16 @@ struct PromotionReport {
   std::vector<EndedTransaction> transactions;
   bool may_lack_state = false;  // The link had not read all topics, groups and transactions once.
   bool is_drill = false;
-  std::vector<std::string> warnings;  // Copying failures, skipped partitions and undone restrictions.
+  std::vector<std::string> warnings;                       // Copying failures and skipped partitions.
   std::optional<std::set<std::string>> transactional_ids;  // The imported ones, if no filter selects them.
   std::vector<std::string> not_copied;                     // The kinds of state that a standby lacks.
+  std::vector<KeptRestriction> restrictions;               // Of the hour before a failover.  The newest is first.
+  // For a failover: later changes of ACLs, quotas, tenants and settings may be missing.  -1: unknown.
+  std::int64_t access_copied_at_ms = -1;
 };
 BOOST_DESCRIBE_STRUCT(PromotionReport, (),
                       (is_failover, ends, cut_offsets, transactions, may_lack_state, is_drill, warnings,
-                       transactional_ids, not_copied))
+                       transactional_ids, not_copied, restrictions, access_copied_at_ms))
 
 // `reverse` returns it.
 struct ReversalPlan {

@@ -64,7 +64,14 @@ function summaryOf(status) {
 function reportCards(report) {
   return [
     report.may_lack_state && el("p", { class: "note warning" }, "The link had not finished its first pass. Topics, groups and transactions may be missing."),
+    report.is_failover && el("p", { class: "note" }, `ACLs, quotas and tenants were last copied at ${
+      report.access_copied_at_ms >= 0 ? format.time(report.access_copied_at_ms) : "an unknown time"}. Repeat here what the source has revoked since.`),
     ...(report.warnings ?? []).map((warning) => el("p", { class: "note warning" }, warning)),
+    report.restrictions?.length > 0 && card("Restrictions of the hour before the failover", table([
+      textColumn("Change", "change"),
+      { title: "Command that lifts it", value: (row) => row.command },
+      { title: "Run it as", value: (row) => (row.tenant ? `an administrator of ${row.tenant}` : "the operator") },
+    ], report.restrictions)),
     card(`Last offsets at the ${report.is_failover ? "failover" : "switch"}`, table([
       ...PARTITION_COLUMNS, numberColumn("End of the copy", "begin"),
       numberColumn("Last known end of the source", "end", (end) => format.integer(known(end))),

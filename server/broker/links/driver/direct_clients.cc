@@ -168,7 +168,7 @@ LinkResult<> reject_findings(const LinkFindings& findings, const std::vector<std
   std::vector<std::string> texts;
   std::size_t count = 0;
   for (const LinkFinding& one : findings) {
-    const std::string name = one.code + ":" + one.subject;
+    const std::string name = one.subject.empty() ? one.code : one.code + ":" + one.subject;
     const auto accepts = [&](const std::string& text) { return text == one.code || text == name; };
     if (one.severity == LinkSeverity::error && std::ranges::none_of(accepted, accepts) && count++ < kNamedFindingsMax)
       texts.push_back(fmt::format("{} (To switch anyway: --accept {})", one.message, name));

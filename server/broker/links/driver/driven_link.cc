@@ -12,7 +12,7 @@ namespace {
 
 constexpr const char* kRestrictionsDocument = "restrictions";
 constexpr std::ptrdiff_t kRestrictionsMax = 100'000;
-constexpr std::int64_t kRestrictionsKeptMs = 24LL * 3600 * 1000;  // The highest failover.undo.ms.
+constexpr std::int64_t kRestrictionsKeptMs = 3'600'000;
 
 Restrictions restrictions_since(const StateFollower& state, std::int64_t time_ms) {
   auto all = from_link_text<Restrictions>(state.document(kRestrictionsDocument).value_or(""));
@@ -80,10 +80,8 @@ Task<LinkResult<>> DrivenLink::store_restrictions(Restrictions added) {
   co_return co_await state.save(kRestrictionsDocument, to_link_text(all));
 }
 
-Restrictions DrivenLink::recent_restrictions(const LinkRecord& link, std::int64_t time_ms) const {
-  const auto settings = LinkSettings::read(link.settings);
-  if (!settings || !is_standby(link) || settings->undo_time.count() == 0) return {};
-  return restrictions_since(state, time_ms - settings->undo_time.count());
+std::vector<KeptRestriction> DrivenLink::recent_restrictions(const LinkRecord& link, std::int64_t time_ms) const {
+  return restrictions_in_force(context, link, restrictions_since(state, time_ms - kRestrictionsKeptMs));
 }
 
 }  // namespace muir::server

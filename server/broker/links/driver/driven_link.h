@@ -36,10 +36,10 @@ struct DrivenLink {
   // Fails the calls to the source that are in progress.
   void disconnect();
 
-  // The restrictions that a standby has copied are a document in the link's topic.
+  // The restrictions that the link has copied are a document in the link's topic.
   Task<LinkResult<>> store_restrictions(Restrictions added);
-  // Returns those that a failover at this time undoes.
-  Restrictions recent_restrictions(const LinkRecord& link, std::int64_t time_ms) const;
+  // Returns those of the hour before this time that are still in force.  The newest is first.
+  std::vector<KeptRestriction> recent_restrictions(const LinkRecord& link, std::int64_t time_ms) const;
 
   LinkContext& context;
   const std::string name;
@@ -49,7 +49,8 @@ struct DrivenLink {
   std::shared_ptr<SourceCluster> source;
   std::optional<MetadataMirror> mirror;
   bool is_connected = false;
-  storage::AppendQueue storing;  // Orders store_restrictions().
+  std::int64_t mirrored_at_ms = -1;  // When the last successful pass of this driver over the source began.
+  storage::AppendQueue storing;      // Orders store_restrictions().
   std::string step;
   std::string obstacle;  // A sentence on what the switch waits for.
 };

@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include "server/broker/links/driver/switch_note.h"
+#include "server/broker/links/mirror/link_dangers.h"
 #include "server/broker/links/source/link_settings.h"
 
 namespace muir::server {
@@ -15,15 +16,11 @@ using CommandDecision = LinkResult<std::optional<LinkChange>>;
 
 constexpr std::int64_t kWatchMsMax = 24LL * 3600 * 1000;
 constexpr std::int64_t kHoldMsMax = 3600LL * 1000;
-constexpr std::string_view kAcceptableFindings[] = {"broker-setting",
-                                                    "denied",
-                                                    "direct-member",
-                                                    "direct-writer",
-                                                    "group-left-behind",
-                                                    "login",
-                                                    "old-client",
-                                                    "topic-left-behind",
-                                                    "transactional-id-left-behind"};
+constexpr std::string_view kAcceptableFindings[] = {
+    "acls-unenforced", "broker-setting",    "denied",
+    "direct-member",   "direct-writer",     "group-left-behind",
+    "login",           "old-client",        "other-registry",
+    "revoked-acls",    "topic-left-behind", "transactional-id-left-behind"};
 
 CommandDecision decide_alter(const LinkRecord& link, const boost::json::value& body) {
   const auto wanted = from_link_json<LinkDefinition>(body);
@@ -38,6 +35,10 @@ CommandDecision decide_alter(const LinkRecord& link, const boost::json::value& b
   if (const auto valid = LinkSettings::read(settings); !valid) return valid.error();
   LinkChange change = phase_change(link, link.phase, switch_note_of(link));
   change.settings = std::move(settings);
+  if (wanted->accepted.empty()) return change;
+  const auto accepted = with_accepted_dangers(link, wanted->accepted);
+  if (!accepted) return accepted.error();
+  change.notes[kAcceptedDangersNote] = *accepted;
   return change;
 }
 

@@ -3,9 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "server/broker/links/context/adoption.h"
 #include "server/broker/links/driver/link_switch.h"
 #include "server/broker/links/driver/source_notices.h"
+#include "server/broker/links/mirror/link_dangers.h"
 #include "server/broker/links/source/link_settings.h"
 #include "server/runtime/log.h"
 #include "server/runtime/troubles.h"
@@ -116,8 +119,10 @@ Task<void> LinkDriver::follow_access(const LinkRecord& link) {
 
 Task<LinkResult<>> LinkDriver::copy(const LinkRecord& link) {
   follow_state(link);
+  const std::int64_t began_ms = driven_.context.shard().clock().wall_ms();
   auto done = co_await driven_.connect(link);
   if (done) done = co_await driven_.mirror->sync(link);
+  if (done) driven_.mirrored_at_ms = began_ms;
   if (driven_.is_connected && (done || !driven_.mirror->problems().empty())) {
     const auto noted = co_await note_gaps(link);
     if (done) done = noted;
@@ -247,6 +252,9 @@ LinkStatus LinkDriver::status(bool lists_topics) const {
   if (status.is_drill) status.lag.ms = std::max<std::int64_t>(now_ms - note.held_since_ms, 0);
   if (link.phase >= LinkPhase::promoting || status.is_drill) return status;
   if (driven_.mirror) std::ranges::copy(driven_.mirror->problems(), std::back_inserter(status.problems));
+  for (const LinkFinding& one : open_dangers(driven_.context, link))
+    status.problems.push_back(
+        fmt::format("{} (To go on anyway: muir link alter {} --accept {})", one.message, link.name, one.code));
   if (!driven_.state.problem().empty()) status.problems.push_back(driven_.state.problem());
   meter_.describe(status, lists_topics);
   if (std::chrono::milliseconds{driven_.state.lag_ms()} > refresh_interval_of(link) + kStateGrace)
@@ -266,9 +274,9 @@ Task<LinkResult<LinkFindings>> LinkDriver::findings() {
   if (!all) co_return all;
   const LinkRecord link = driven_.record();
   std::ranges::move(driven_.proxies.findings(link), std::back_inserter(*all));
-  const Restrictions recent = driven_.recent_restrictions(link, driven_.context.shard().clock().wall_ms());
-  for (const Restriction& one : std::span(recent).last(std::min(recent.size(), kGapsMax)))
-    all->push_back({LinkSeverity::note, "recent-restriction", "", "A failover would now undo " + one.text + "."});
+  const auto recent = driven_.recent_restrictions(link, driven_.context.shard().clock().wall_ms());
+  for (const KeptRestriction& one : std::span(recent).first(std::min(recent.size(), kGapsMax)))
+    all->push_back({LinkSeverity::note, "recent-restriction", "", "A failover would keep " + one.change + "."});
   co_return all;
 }
 

@@ -2,11 +2,13 @@
 
 #include <utility>
 
+#include "server/broker/links/driver/direct_clients.h"
 #include "server/broker/links/driver/link_commands.h"
 #include "server/broker/links/driver/link_driver.h"
 #include "server/broker/links/driver/link_setup.h"
 #include "server/broker/links/driver/link_topic.h"
 #include "server/broker/links/driver/source_notices.h"
+#include "server/broker/links/mirror/link_dangers.h"
 #include "server/coordinator/host/concurrently.h"
 #include "server/runtime/log.h"
 
@@ -152,8 +154,15 @@ Task<LinkReply> LinkDrivers::run_setup(LinkSetup& setup, const LinkCall& call) {
 }
 
 Task<LinkReply> LinkDrivers::command(LinkCall call) {
-  auto change = decide_link_command(find_link(*context_.image(), call.link), call, context_.shard().clock().wall_ms());
+  const LinkRecord link = find_link(*context_.image(), call.link);
+  auto change = decide_link_command(link, call, context_.shard().clock().wall_ms());
   if (!change) co_return change.error();
+  if (*change && call.verb == "failover" && link.phase != LinkPhase::promoting) {
+    const auto options = from_link_json<SwitchOptions>(call.body);
+    const auto safe =
+        reject_findings(open_dangers(context_, link), options ? options->accepted : SwitchOptions().accepted);
+    if (!safe) co_return safe.error();
+  }
   if (*change && (*change)->settings) {
     LinkDefinition altered = *from_link_json<LinkDefinition>(call.body);
     altered.settings = *(*change)->settings;

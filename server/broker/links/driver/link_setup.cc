@@ -10,6 +10,7 @@
 #include "server/broker/links/driver/link_topic.h"
 #include "server/broker/links/driver/producer_id_gap.h"
 #include "server/broker/links/driver/promotion.h"
+#include "server/broker/links/mirror/link_dangers.h"
 #include "server/broker/links/mirror/link_scope.h"
 #include "server/broker/links/mirror/source_check.h"
 #include "server/broker/links/source/link_access.h"
@@ -84,11 +85,19 @@ Task<LinkResult<>> LinkSetup::connect() {
   co_return reached;
 }
 
+LinkResult<> LinkSetup::accept_dangers() {
+  const auto accepted = with_accepted_dangers(link_, definition_.accepted);
+  if (!accepted) return accepted.error();
+  if (!accepted->empty()) link_.notes[kAcceptedDangersNote] = *accepted;
+  return {};
+}
+
 Task<LinkResult<LinkSetup::Findings>> LinkSetup::check() {
   const bool is_new = !definition_.settings.empty();
   if (!is_new) link_ = before_;
   if (!is_defined(link_)) co_return unknown_link(link_);
   if (link_.phase >= LinkPhase::promoting || is_in_drill(link_)) co_return wrong_phase(link_, "check");
+  if (const auto accepted = accept_dangers(); !accepted) co_return accepted.error();
   auto ready = co_await connect();
   if (ready && is_new) ready = co_await prepare_scope(context_, *source_, link_, true);
   if (ready && is_new) ready = co_await create_link_topic(context_, link_.name, true);
@@ -129,6 +138,8 @@ Task<LinkResult<>> LinkSetup::store(LinkChange change) {
   change.source_cluster_id = link_.source_cluster_id;
   change.prefix = link_.prefix;
   change.source_prefix = link_.source_prefix;
+  if (link_.notes.contains(kAcceptedDangersNote))
+    change.notes[kAcceptedDangersNote] = link_.notes.at(kAcceptedDangersNote);
   for (const auto& [key, value] : before_.notes) change.notes.try_emplace(key, std::nullopt);
   done = co_await context_.change(std::move(change));
   if (done) log_info("Created a link", field("link", link_.name), field("source_cluster_id", link_.source_cluster_id));

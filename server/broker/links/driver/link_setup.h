@@ -34,6 +34,7 @@ class LinkSetup {
   void abort();
 
  private:
+  LinkResult<> accept_dangers();
   Task<LinkResult<>> check_access();
   Task<LinkResult<>> connect();
   Task<LinkResult<>> store(LinkChange change);

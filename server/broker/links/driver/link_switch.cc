@@ -2,6 +2,7 @@
 
 #include "server/broker/links/driver/client_proof.h"
 #include "server/broker/links/driver/direct_clients.h"
+#include "server/broker/links/mirror/link_dangers.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {
@@ -126,7 +127,9 @@ StateImport LinkSwitch::import_of(const LinkRecord& link) const {
 Task<LinkResult<>> LinkSwitch::mirror(const LinkRecord& link) {
   const auto mirrored = co_await driven_.mirror->sync(driven_.record());
   facts_.names = names_of_copies(driven_.context, link);
-  if (!mirrored || driven_.mirror->problems().empty() || link.phase == LinkPhase::reversing) co_return mirrored;
+  if (!mirrored || link.phase == LinkPhase::reversing) co_return mirrored;
+  if (driven_.mirror->problems().empty())
+    co_return reject_findings(open_dangers(driven_.context, driven_.record()), switch_note_of(link).options.accepted);
   co_return LinkError{driven_.mirror->problems().front(), true};
 }
 

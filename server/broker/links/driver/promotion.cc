@@ -19,7 +19,7 @@ namespace muir::server {
 namespace {
 
 constexpr std::int64_t kUnknownEnd = INT64_MAX / 2;  // It cuts no offset.
-constexpr std::size_t kUndoneNamedMax = 1'000;
+constexpr std::size_t kRestrictionsNamedMax = 1'000;
 constexpr std::chrono::milliseconds kBrokerPatience{1'000};
 
 Task<void> await_broker(LinkContext& context, NodeId broker, LinkCall call) {
@@ -111,8 +111,6 @@ Task<LinkResult<>> Promotion::run(SwitchTask task, LinkRecord link) {
       co_return co_await seal_copies(link, note);
     case SwitchTask::release:
       co_return co_await change_all_copies(driven_.context, link, &LinkChange::released_copies);
-    case SwitchTask::undo_restrictions:
-      co_return co_await undo(link, note);
     case SwitchTask::await_brokers:
       co_await await_brokers();
       co_return done;
@@ -179,9 +177,14 @@ Task<LinkResult<>> Promotion::seal_copies(const LinkRecord& link, const SwitchNo
                                 " has nothing that the source got after it had lost records.");
     copy.problem.clear();
   }
-  for (const Restriction& one : driven_.recent_restrictions(link, note.held_since_ms)) {
-    if (note.is_failover && !report.is_drill && report.warnings.size() < kUndoneNamedMax)
-      report.warnings.push_back(fmt::format("The failover has undone {}.", one.text));
+  if (note.is_failover) {
+    report.access_copied_at_ms = driven_.mirrored_at_ms;
+    report.restrictions = driven_.recent_restrictions(link, note.held_since_ms);
+  }
+  if (const std::size_t count = report.restrictions.size(); count > kRestrictionsNamedMax) {
+    report.restrictions.resize(kRestrictionsNamedMax);
+    report.warnings.push_back(
+        fmt::format("The report names only the last {} of {} restrictions.", kRestrictionsNamedMax, count));
   }
   co_return co_await save(std::move(sealed));
 }
@@ -219,19 +222,6 @@ Task<LinkResult<>> Promotion::finish_skipped(LinkRecord link) {
   if (done && !waiting.empty())
     done = LinkError{waiting + " Keep the link until it has ended the open transactions there."};
   co_return done;
-}
-
-// The pass never calls its source, so it needs none of the login.
-Task<LinkResult<>> Promotion::undo(const LinkRecord& link, const SwitchNote& note) {
-  const Restrictions recent = driven_.recent_restrictions(link, note.held_since_ms);
-  if (recent.empty()) co_return LinkResult<>();
-  LinkRecord plain = link;
-  std::erase_if(plain.settings, [](const auto& one) { return one.first.starts_with("source.s"); });
-  const auto source = co_await SourceCluster::open(driven_.context.shard(), driven_.context.pool(), plain);
-  if (!source) co_return source.error();
-  MirrorPass pass(driven_.context, **source, link, false);
-  pass.settings = (*source)->settings();
-  co_return co_await undo_restrictions(pass, recent);
 }
 
 // Only the promotion knows the transactional ids that a link has inferred.

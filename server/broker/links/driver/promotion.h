@@ -44,7 +44,6 @@ class Promotion {
   Task<LinkResult<>> seal_copies(const LinkRecord& link, const SwitchNote& note);
   Task<LinkResult<>> raise_producer_ids(const LinkRecord& link, const SwitchNote& note);
   Task<LinkResult<>> note_losses(const LinkRecord& link);
-  Task<LinkResult<>> undo(const LinkRecord& link, const SwitchNote& note);
   Task<LinkResult<>> wipe(const LinkRecord& link);
   Task<LinkResult<>> truncate(const LinkRecord& link);
   Task<void> await_brokers();

@@ -73,8 +73,6 @@ SwitchMachine::Round SwitchMachine::promotion_round() const {
   constexpr SwitchTask kByStep[] = {nothing, raise,         import_groups, import_transactions,
                                     release, write_markers, await_brokers};
   Round round{boost::describe::enum_to_string(note_.step, ""), {}, {{seal}}};
-  if (note_.step == PromotionStep::markers && note_.is_failover && !is_in_drill(link_))
-    round.steps.push_back({undo_restrictions});
   round.steps.push_back({kByStep[static_cast<std::size_t>(note_.step)]});
   round.steps.push_back({record, nullptr, &SwitchMachine::advance});
   return round;

@@ -26,7 +26,6 @@ enum class SwitchTask : std::uint8_t {
   import_transactions,
   release,
   write_markers,
-  undo_restrictions,
   await_brokers,
   take_back,
   wipe,
@@ -34,8 +33,7 @@ enum class SwitchTask : std::uint8_t {
 };
 BOOST_DESCRIBE_ENUM(SwitchTask, nothing, connect, mirror, read_ends, survey, read_producer_id, prove_clients,
                     rehearse_import, list_members, read_state, check_conflicts, record, seal, raise, import_groups,
-                    import_transactions, release, write_markers, undo_restrictions, await_brokers, take_back, wipe,
-                    truncate)
+                    import_transactions, release, write_markers, await_brokers, take_back, wipe, truncate)
 
 struct SwitchAction {
   std::string_view stage;  // For the operator.

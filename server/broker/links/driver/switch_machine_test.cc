@@ -111,7 +111,7 @@ TEST_F(SwitchMachineTest, ASwitchWatchesHoldsDrainsAndPromotes) {
 
 TEST_F(SwitchMachineTest, AFailoverNeedsNoSourceAndOutlastsAFinalError) {
   at(SwitchTask::seal, 1, [] { return LinkError{"offline", true}; });
-  EXPECT_EQ(run("failover"), "seal! " + kImport + "undo_restrictions " + kTurn);
+  EXPECT_EQ(run("failover"), "seal! " + kImport + kTurn);
   EXPECT_FALSE(switch_note_of(facts.link).closes_source);
 }
 

@@ -13,13 +13,6 @@ namespace {
 using auth::Acl;
 using AclCreation = wire::CreateAclsRequest::AclCreation;
 
-// The permission comes first, so that denials are created before grants.
-MirrorKey key_of_acl(const Acl& acl) {
-  const std::string codes{static_cast<char>(acl.permission), static_cast<char>(acl.resource_type),
-                          static_cast<char>(acl.pattern_type), static_cast<char>(acl.operation)};
-  return {codes, acl.resource_name, acl.principal, acl.host};
-}
-
 AclCreation creation_of(const MirrorKey& key) {
   const auto code = [&key](std::size_t index) { return static_cast<std::int8_t>(key[0][index]); };
   return {.resource_type = code(1),
@@ -30,8 +23,6 @@ AclCreation creation_of(const MirrorKey& key) {
           .operation = code(3),
           .permission_type = code(0)};
 }
-
-Acl acl_of_key(const MirrorKey& key) { return auth::acl_of(creation_of(key), creation_of(key)); }
 
 template <class Enum>
 bool is_definite(Enum value) {
@@ -105,13 +96,21 @@ Task<LinkResult<>> remove_acls(MirrorPass& pass, const MirrorEdits& edits) {
   co_return co_await write_in_scope(pass, request, &wire::DeleteAclsResponse::filter_results);
 }
 
+Task<LinkResult<>> write_acls(MirrorPass& pass, const MirrorEdits& edits) {
+  if (!edits.begin()->second) co_return co_await remove_acls(pass, edits);
+  wire::CreateAclsRequest request;
+  for (const auto& [key, unused] : edits) request.creations.push_back(creation_of(key));
+  co_return co_await write_in_scope(pass, request, &wire::CreateAclsResponse::results);
+}
+
 std::optional<Restriction> find_acl_restriction(const MirrorKey& key, const std::optional<std::string>& value) {
   const Acl acl = acl_of_key(key);
   if ((acl.permission == auth::Permission::DENY) != value.has_value()) return std::nullopt;
-  return Restriction{
-      .kind = RestrictionKind::acl,
-      .text = fmt::format("the {} ACL {} {} on {} {} for {}", value ? "new" : "removal of the", name(acl.permission),
-                          name(acl.operation), name(acl.resource_type), acl.resource_name, acl.principal)};
+  return Restriction{.kind = RestrictionKind::acl,
+                     .text = fmt::format("the {} ACL {} {} on {} {}{} for {}{}", value ? "new" : "removal of the",
+                                         name(acl.permission), name(acl.operation), name(acl.resource_type),
+                                         acl.pattern_type == auth::PatternType::PREFIXED ? "prefix " : "",
+                                         acl.resource_name, acl.principal, acl.host == "*" ? "" : " from " + acl.host)};
 }
 
 // Returns whether the response has ACLs that can be stored here, and reports why not.
@@ -123,6 +122,7 @@ bool can_copy_acls(MirrorPass& pass, const wire::DescribeAclsResponse& response)
       pass.report(LinkSeverity::warning, "acls", "", "The source has no ACLs, but its clients will need them here.");
     return false;
   }
+  pass.source_has_acls = response.error_code != wire::ErrorCode::NONE || !response.resources.empty();
   if (response.error_code != wire::ErrorCode::NONE) {
     pass.report(is_enforced ? LinkSeverity::error : LinkSeverity::warning, "permission", "ACLs",
                 fmt::format("The source does not show its ACLs: {}. Allow Describe on the cluster to the link, or set "
@@ -130,15 +130,19 @@ bool can_copy_acls(MirrorPass& pass, const wire::DescribeAclsResponse& response)
                             wire::name(response.error_code)));
     return false;
   }
-  if (!is_enforced && !response.resources.empty()) {
-    pass.report(LinkSeverity::warning, "acls", "",
-                pass.tenant ? "The source has ACLs, but they have no effect while the tenant has no super.users."
-                            : "The source has ACLs, but this cluster has no StandardAuthorizer. They are not copied.");
-  }
   return is_enforced || pass.tenant;
 }
 
 }  // namespace
+
+// The permission comes first, so that denials are created before grants.
+MirrorKey key_of_acl(const Acl& acl) {
+  const std::string codes{static_cast<char>(acl.permission), static_cast<char>(acl.resource_type),
+                          static_cast<char>(acl.pattern_type), static_cast<char>(acl.operation)};
+  return {codes, acl.resource_name, acl.principal, acl.host};
+}
+
+Acl acl_of_key(const MirrorKey& key) { return auth::acl_of(creation_of(key), creation_of(key)); }
 
 Task<LinkResult<>> mirror_acls(MirrorPass& pass) {
   constexpr std::int8_t kAny = 1;
@@ -172,13 +176,6 @@ Task<LinkResult<>> mirror_acls(MirrorPass& pass) {
   pass.report(LinkSeverity::error, "lockout", "ACLs",
               fmt::format("No ACLs are copied, because they could lock out this cluster's nodes: {}.", risk));
   co_return LinkResult<>();
-}
-
-Task<LinkResult<>> write_acls(MirrorPass& pass, const MirrorEdits& edits) {
-  if (!edits.begin()->second) co_return co_await remove_acls(pass, edits);
-  wire::CreateAclsRequest request;
-  for (const auto& [key, unused] : edits) request.creations.push_back(creation_of(key));
-  co_return co_await write_in_scope(pass, request, &wire::CreateAclsResponse::results);
 }
 
 }  // namespace muir::server

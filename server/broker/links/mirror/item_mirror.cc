@@ -107,11 +107,7 @@ Task<LinkResult<>> ItemMirror::apply(MirrorWriter write, FindRestriction find_re
   const bool replaces_link = replaces_former_link(*image, pass_.link);
   const auto compare = [&] { return make_plan(recorded, replaces_link || pass_.is_reversing()); };
   const Plan plan = co_await pass_.context.pool().run(compare);
-  if (plan.only_here > 0 && kind_ == MirrorKind::acl && (replaces_link || pass_.link.generation > 0)) {
-    pass_.report(
-        LinkSeverity::warning, "own-value", plural_,
-        fmt::format("The source lacks {} of the ACLs here. Remove those that it has revoked.", plan.only_here));
-  }
+  if (kind_ == MirrorKind::acl && (replaces_link || pass_.link.generation > 0)) pass_.former_acls = plan.only_here;
   if (plan.differing > 0) {
     pass_.report(LinkSeverity::warning, "own-value", plural_,
                  fmt::format("{} of the {} were set here to other values, which stay.", plan.differing, plural_));

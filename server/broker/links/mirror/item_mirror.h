@@ -8,6 +8,7 @@
 #include "auth/acl/acl.h"
 #include "server/broker/links/mirror/mirror_pass.h"
 #include "server/kraft/channel/controller_channel.h"
+#include "server/metadata/image/client_quotas_image.h"
 #include "wire/schema/incremental_alter_configs_request.h"
 
 // ACLs, quotas, settings of groups and the records of a moving tenant follow the source in the same way.  The metadata
@@ -87,8 +88,10 @@ Task<LinkResult<>> write_in_scope(MirrorPass& pass, const Request& request, Resu
 // A key of `edits` has the stored name of a topic or group, and the name of a setting.  The request views them.
 wire::IncrementalAlterConfigsRequest settings_request(ConfigResourceType type, const MirrorEdits& edits);
 
-Task<LinkResult<>> write_acls(MirrorPass& pass, const MirrorEdits& edits);
-Task<LinkResult<>> write_quotas(MirrorPass& pass, const MirrorEdits& edits);
+MirrorKey key_of_acl(const auth::Acl& acl);
+auth::Acl acl_of_key(const MirrorKey& key);
+// The last part of the key of a quota is its name, and the others name its clients.
+ClientQuotaEntity entity_of_key(const MirrorKey& key);
 
 Task<LinkResult<>> mirror_acls(MirrorPass& pass);
 Task<LinkResult<>> mirror_quotas(MirrorPass& pass);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "server/broker/links/mirror/item_mirror.h"
+#include "server/broker/links/mirror/link_dangers.h"
 #include "server/broker/links/mirror/link_scope.h"
 #include "server/metadata/state/state_catalog.h"
 #include "server/runtime/log.h"
@@ -61,6 +62,7 @@ Task<void> run_mirror_steps(MirrorPass& pass, MirrorMemory& memory) {
     steps.spawn("group settings", run_mirror_step(pass, mirror_group_settings(pass)));
   if (follows(StateKind::protections)) steps.spawn("protections", run_mirror_step(pass, memory.state.run(pass)));
   co_await steps.close();
+  if (pass.outcome && !pass.is_drilling()) pass.outcome = co_await find_dangers(pass);
   if (!follows(StateKind::topics)) co_return;
   TopicMirror mirror(pass, memory.topics);
   const auto done = co_await mirror.run();

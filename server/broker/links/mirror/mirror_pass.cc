@@ -7,6 +7,7 @@
 #include "server/broker/links/context/adoption.h"
 #include "server/broker/links/source/source_losses.h"
 #include "server/metadata/publishing/dynamic_broker_config.h"
+#include "server/runtime/log.h"
 
 namespace muir::server {
 
@@ -54,13 +55,19 @@ Task<LinkResult<>> MirrorPass::commit(LinkChange change) {
 }
 
 Task<LinkResult<>> MirrorPass::prepare_to_replace(Restrictions restrictions) {
-  if (is_dry || !is_standby(link) || !link.notes.contains(kReadOnceNote)) co_return LinkResult<>();
-  if (!is_source_whole) {
+  if (is_dry || !link.notes.contains(kReadOnceNote)) co_return LinkResult<>();
+  if (is_standby(link) && !is_source_whole) {
     auto checked = co_await check_source_is_whole(context, source, link);
     is_source_whole = std::move(checked);
   }
-  if (!*is_source_whole || restrictions.empty()) co_return *is_source_whole;
-  co_return co_await store_restrictions(std::move(restrictions));
+  if (is_source_whole && !*is_source_whole) co_return *is_source_whole;
+  if (restrictions.empty()) co_return LinkResult<>();
+  // A revocation must not wait for its line in a report.
+  const auto stored = co_await store_restrictions(std::move(restrictions));
+  if (!stored)
+    log_warn("Failed to note restrictions for the report of a failover", field("link", link.name),
+             field("error", stored.error().message));
+  co_return LinkResult<>();
 }
 
 }  // namespace muir::server

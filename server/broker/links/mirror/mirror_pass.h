@@ -34,7 +34,7 @@ struct MirrorPass {
   // Fails if the link has left the phase in which the pass began.
   LinkResult<> check_phase() const;
   Task<LinkResult<>> commit(LinkChange change);
-  // Called before anything here is removed or replaced.  For a standby, it fails if the source has lost data, and
+  // Called before anything here is removed or replaced.  For a standby, it fails if the source has lost data.  It
   // stores the restrictions among these changes.
   Task<LinkResult<>> prepare_to_replace(Restrictions restrictions = {});
 
@@ -59,7 +59,9 @@ struct MirrorPass {
   LinkResult<> outcome;
   RestrictionStore store_restrictions;
   std::optional<LinkResult<>> is_source_whole;
-  bool is_halted = false;  // The source may have lost its metadata, so nothing follows it.
+  std::optional<bool> source_has_acls;  // Set if it may have an authorizer.  True also if it hides them.
+  std::size_t former_acls = 0;          // They remain from when this cluster served, and the source lacks them.
+  bool is_halted = false;               // The source may have lost its metadata, so nothing follows it.
 };
 
 }  // namespace muir::server

@@ -82,22 +82,32 @@ std::string prefix_of(const std::string& name, const MovedTenant& moved) {
   return tenant_prefix(name, to_lower(ClientKeys{moved.settings}.text("encryption", "")) == "true");
 }
 
-// All records are of one tenant.  A suspension is the only restriction: tenants change their access themselves, and a
-// period of grace is a deletion.
+// Only settings count, because tenants change their access themselves.  A period of grace is a deletion.
+Restrictions restrictions_among(const TenantRecords& records, const std::string& name,
+                                const TenantTable::Entry& entry) {
+  const auto grace = std::ranges::find(records, setting_record(name, "delete.at.ms", {}).key, &TenantRecord::key);
+  Restrictions restrictions;
+  if (grace != records.end() && grace->value) return restrictions;
+  for (const TenantRecord& record : records) {
+    const auto key = TenantKey::parse(record.key);
+    const auto before = ClientKeys{entry.settings}.optional(std::string(key->id));
+    if (key->kind != TenantKey::kSetting || !restricts_tenant(key->id, before, record.value)) continue;
+    const std::string what = key->id == "state" ? "the suspension" : fmt::format("{}={}", key->id, *record.value);
+    restrictions.push_back({RestrictionKind::tenant_record,
+                            {record.key, entry.cluster_id},
+                            before,
+                            fmt::format("{} of the tenant {}", what, name)});
+  }
+  return restrictions;
+}
+
+// All records are of one tenant.
 Task<LinkResult<>> follow_tenant_records(MirrorPass& pass, TenantRecords records) {
   if (records.empty() || pass.is_dry) co_return LinkResult<>();
   LinkResult<> done;
   const std::string name(TenantKey::parse(records.front().key)->tenant);
   if (const auto* const entry = pass.context.tenants()->table().find(name)) {
-    const auto state = std::ranges::find(records, setting_record(name, "state", {}).key, &TenantRecord::key);
-    const auto grace = std::ranges::find(records, setting_record(name, "delete.at.ms", {}).key, &TenantRecord::key);
-    Restrictions restrictions;
-    if (state != records.end() && state->value == "suspended" && (grace == records.end() || !grace->value)) {
-      restrictions.push_back({RestrictionKind::tenant_record,
-                              {state->key, entry->cluster_id},
-                              ClientKeys{entry->settings}.optional("state"),
-                              "the suspension of the tenant " + name});
-    }
+    Restrictions restrictions = restrictions_among(records, name, *entry);
     done = co_await pass.prepare_to_replace(std::move(restrictions));
   }
   if (done) done = pass.check_phase();
@@ -343,19 +353,4 @@ Task<LinkResult<>> MovingTenant::end_deleted(MirrorPass& pass) {
 
 // A tenant that the source has deleted, also with a period of grace, stays suspended, and a later one of its name gets
 // nothing.
-Task<LinkResult<>> restore_tenant_records(MirrorPass& pass, const MirrorEdits& edits) {
-  if (pass.context.tenants() == nullptr || !pass.context.tenants()->is_loaded())
-    co_return LinkError{"The broker has not loaded the tenants yet."};
-  LinkNames names;
-  names.exclude_own_tenants(pass.context, pass.link);
-  TenantRecords records;
-  for (const auto& [key, value] : edits) {
-    const TenantTable::Entry* const entry = pass.context.tenants()->table().find(TenantKey::parse(key[0])->tenant);
-    if (entry != nullptr && entry->tenant && entry->cluster_id == key[1] && !entry->tenant->settings().delete_at_ms &&
-        !names.is_of_excluded_tenant(entry->tenant->prefix()))
-      records.push_back({key[0], value});
-  }
-  co_return co_await write_tenant_records(pass.context, std::move(records));
-}
-
 }  // namespace muir::server

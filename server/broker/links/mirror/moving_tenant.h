@@ -70,7 +70,4 @@ class MovingTenant {
   TopicReplay replay_;
 };
 
-// The writer for restrictions.  A key has that of a record, and the tenant's cluster id.
-Task<LinkResult<>> restore_tenant_records(MirrorPass& pass, const MirrorEdits& edits);
-
 }  // namespace muir::server

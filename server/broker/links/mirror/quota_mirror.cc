@@ -52,6 +52,11 @@ wire::AlterClientQuotasRequest quota_request(const MirrorEdits& edits) {
   return request;
 }
 
+Task<LinkResult<>> write_quotas(MirrorPass& pass, const MirrorEdits& edits) {
+  const wire::AlterClientQuotasRequest request = quota_request(edits);
+  co_return co_await write_in_scope(pass, request, &wire::AlterClientQuotasResponse::entries);
+}
+
 std::optional<Restriction> find_quota_restriction(const MirrorKey& key, const std::optional<std::string>& value) {
   if (!value) return std::nullopt;
   std::string text = fmt::format("the quota {}={} of", key.back(), *value);
@@ -76,6 +81,13 @@ bool want_quotas(MirrorPass& pass, const wire::DescribeClientQuotasResponse::Ent
 }
 
 }  // namespace
+
+ClientQuotaEntity entity_of_key(const MirrorKey& key) {
+  ClientQuotaEntity entity;
+  for (std::size_t i = 0; i < kQuotaEntityTypes.size(); ++i)
+    if (!key[i].empty()) entity[kQuotaEntityTypes[i]] = key[i] == "*" ? std::nullopt : std::optional(key[i].substr(1));
+  return entity;
+}
 
 Task<LinkResult<>> mirror_quotas(MirrorPass& pass) {
   const wire::DescribeClientQuotasRequest request;
@@ -105,11 +117,6 @@ Task<LinkResult<>> mirror_quotas(MirrorPass& pass) {
       if (auto key = key_of_quota(entity, quota)) quotas.add_existing(std::move(*key), fmt::to_string(value));
   }
   co_return co_await quotas.apply(write_quotas, find_quota_restriction);
-}
-
-Task<LinkResult<>> write_quotas(MirrorPass& pass, const MirrorEdits& edits) {
-  const wire::AlterClientQuotasRequest request = quota_request(edits);
-  co_return co_await write_in_scope(pass, request, &wire::AlterClientQuotasResponse::entries);
 }
 
 }  // namespace muir::server

@@ -32,14 +32,10 @@ ConfigMap copied_settings(const MetadataImage& image, const std::string& topic) 
   return settings;
 }
 
-// These two settings can make a topic reject all records.
 void add_restrictions(const ConfigMap& before, const CopyChange& copy, Restrictions& restrictions) {
   for (const std::string key : {"max.message.bytes", "min.insync.replicas"}) {
     const auto old = ClientKeys{before}.optional(key), now = ClientKeys{*copy.configs}.optional(key);
-    if (!now || now == old) continue;
-    const auto number = [](const std::string& text) { return parse_java_integer<std::int64_t>(text).value_or(0); };
-    const std::int64_t former = number(old.value_or(std::string(find_topic_key(key)->default_text)));
-    if (key.starts_with("max") ? number(*now) < former : number(*now) > former)
+    if (restricts_writes(key, old, now))
       restrictions.push_back(
           {RestrictionKind::topic_setting, {copy.topic, key}, old, fmt::format("{}={} of {}", key, *now, copy.topic)});
   }

@@ -25,7 +25,6 @@ std::span<const ConfigKey> link_keys() {
   using enum Importance;
   static constexpr ConfigKey kKeys[] = {
       {"acls.enable", BOOLEAN, "true", any_value(), MEDIUM},
-      {"failover.undo.ms", LONG, "3600000", between(0, 86'400'000), LOW},
       {"groups", STRING, "", any_value(), MEDIUM},
       {"groups.exclude", STRING, "", any_value(), MEDIUM},
       {"max.bytes.per.second", LONG, "0", between(0, 1e12), MEDIUM},
@@ -174,7 +173,6 @@ LinkResult<LinkSettings> LinkSettings::read(const ConfigMap& settings) {
   link.state_bytes_max = values->int64("max.state.bytes");
   link.replication_factor = values->int16("replication.factor");
   link.secrets_file = values->text("source.secrets.file");
-  link.undo_time = std::chrono::milliseconds{values->int64("failover.undo.ms")};
   link.copies_acls = values->boolean("acls.enable");
   link.copies_quotas = values->boolean("quotas.enable");
   link.deletes_topics = settings.contains("topics.delete.enable") ? values->boolean("topics.delete.enable")

@@ -51,7 +51,6 @@ struct LinkSettings {
   LinkFilter groups;
   LinkFilter transactional_ids;
   std::string secrets_file;
-  std::chrono::milliseconds undo_time{0};
 
   std::int64_t bytes_per_second_max = 0;  // For the whole link.  Zero: no limit.
   std::int64_t state_bytes_max = std::int64_t{256} << 20;
