@@ -54,6 +54,31 @@ class FirstStart(unittest.TestCase):
             process = self.enterContext(node.start(prefix, settings, others))
             self.addCleanup(process.kill)
 
+    def test_a_service_that_has_had_data_formats_no_empty_directory(self) -> None:
+        (node,) = self.make(BOTH)
+        state = node.data.with_name("state")
+        state.mkdir()
+        service = {"STATE_DIRECTORY": f"{node.data}:{state}"}
+
+        def serve(variables: Variables) -> None:
+            with node.start("KAFKA_", static_voters([node]), variables) as process:
+                waited = try_muir("cluster", "wait", "-b", node.address)
+                process.terminate()
+            self.assertEqual(waited.returncode, 0, node.log.read_text())
+
+        serve(service)
+        node.data.rename(node.data.with_name("disk"))
+        node.data.mkdir()
+        self.assertEqual(node.start("KAFKA_", static_voters([node]), service).wait(60), 1)
+        self.assertIn("Mount its disk", node.log.read_text())
+        self.assertEqual(list(node.data.iterdir()), [])
+        serve(service | {"SYSTEMD_EXEC_PID": "1"})  # It is only the child of a service.
+        node.data.rename(node.data.with_name("other"))
+        (state / "node-1-has-data").unlink()
+        serve(service)
+        self.assertEqual(node.start("KAFKA_", static_voters([node]), {"STATE_DIRECTORY": str(state / "missing")}).wait(60), 1)
+        self.assertIn("protects the service from starting without its disk", node.log.read_text())
+
     def expect_one_cluster(self, nodes: list[Container], cluster_id: str) -> None:
         brokers = [node for node in nodes if "broker" in node.roles]
         wanted = [cluster_id, [one.node_id for one in brokers], [one.node_id for one in nodes if "controller" in one.roles]]

@@ -14,6 +14,7 @@
 #include "server/process/node/node.h"
 #include "server/process/start/configuration_file.h"
 #include "server/process/start/log_environment.h"
+#include "server/process/start/service_note.h"
 #include "server/process/start/service_process.h"
 #include "server/process/upgrade/in_place_upgrade.h"
 #include "server/process/upgrade/upgrade_check.h"
@@ -26,6 +27,7 @@ namespace muir::server {
 namespace {
 
 ConfigResult<> format_if_needed(storage::Disk& disk, const LoadedConfiguration& loaded) {
+  if (auto checked = ServiceNote(disk, loaded.config).check_may_format(); !checked) return checked;
   const auto formatted = format_before_first_start(disk, loaded.config, system_clock(), loaded.new_cluster);
   if (!formatted) return formatted.error();
   if (!*formatted) return {};
@@ -90,6 +92,8 @@ int start_and_serve(const BrokerArguments& arguments, InPlaceUpgrade& upgrade) {
   }
   auto directories = open_storage_directories(disk, *config);
   if (!directories) return fail_with_advice(directories.error().message, *config);
+  if (arguments.format_if_needed)
+    if (const auto noted = ServiceNote(disk, *config).write(); !noted) return fail(noted.error().message);
   warn_of_other_cluster(loaded->new_cluster, directories->cluster_id);
 
   const sigset_t signals = stop_signals();
