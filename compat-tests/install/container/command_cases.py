@@ -118,6 +118,14 @@ class KafkaScripts(BrokerCase):
         self.assertIn("Processed a total of 0 messages", self.prints(f"{consume} --timeout-ms 300", ""))
         self.prints(f"kafka-consumer-groups {BROKER} --list | grep -v console-consumer", "readers\n")
 
+    def test_lines_are_stored_and_printed_as_java_does(self) -> None:
+        produce = f"kafka-console-producer {BROKER} --topic odd"
+        self.prints(f"printf 'a\\r\\nb\\rc\\n\\nM\\374\\n\\0d' | {produce}", "")
+        self.prints(f"printf 'k\\tv\\nno tab\\n' | {produce} --reader-property parse.key=true", "", 1)
+        self.prints(f"kafka-console-consumer {BROKER} --topic odd --from-beginning --max-messages 7 --formatter-property print.key=true "
+                    "--formatter-property key.separator=% | od -An -v -tx1 | tr -d ' \\n'",
+                    b"null%a\nnull%b\nnull%c\nnull%\nnull%M\xef\xbf\xbd\nnull%\0d\nk%v\n".hex())
+
 
 class OtherCommands(BrokerCase):
     def test_probes_find_the_broker(self) -> None:

@@ -10,6 +10,7 @@
 #include "server/cli/records/consumed_topics.h"
 #include "server/cli/records/record_printer.h"
 #include "server/cli/target/time_option.h"
+#include "wire/base/clock.h"
 
 namespace muir::server {
 namespace {
@@ -55,6 +56,7 @@ struct ConsumeCommand::Options {
   std::string until_offset;
   std::string group;
   std::string kcat_group;
+  std::int64_t idle_ms = 0;
   bool exits_at_end = false;
   bool is_unbuffered = false;
 
@@ -62,7 +64,7 @@ struct ConsumeCommand::Options {
   ClientResult<std::optional<OffsetChoice>> read_range(TopicReader::Options& reader) const;
   ClientResult<ConsumedTopics::Plan> make_plan(ClientProperties& properties) const;
   ClientResult<> consume() const;
-  ClientResult<> read(ConsumedTopics& topics, RecordPrinter& printer) const;
+  ClientResult<> read(ConsumedTopics& topics, RecordPrinter& printer, std::uint64_t& count) const;
 };
 
 ConsumeCommand::ConsumeCommand(const Command& program)
@@ -82,6 +84,7 @@ ConsumeCommand::ConsumeCommand(const Command& program)
   command_.add("--until-offset", options.until_offset, "Stop before this offset, or at the end").not_empty();
   command_.add_flag("-e,--exit", options.exits_at_end,
                     "Exit at the end of the topic instead of waiting for more records");
+  command_.add("--idle-ms", options.idle_ms, "Exit when no record has been printed for this long");
   command_.add("-g,--group", options.group,
                "Join this consumer group: start at its committed offsets, and commit what is read");
   command_
@@ -183,33 +186,39 @@ ClientResult<> ConsumeCommand::Options::consume() const {
   ::sigemptyset(&broken_pipe);
   ::sigaddset(&broken_pipe, SIGPIPE);
   ::pthread_sigmask(SIG_BLOCK, &broken_pipe, nullptr);
-  auto done = read(topics, *printer);
+  std::uint64_t count = 0;
+  auto done = read(topics, *printer, count);
+  if (print.imitates_kafka) fmt::print(stderr, "Processed a total of {} messages\n", count);
   topics.leave();
   ::pthread_sigmask(SIG_UNBLOCK, &broken_pipe, nullptr);
   return done;
 }
 
-ClientResult<> ConsumeCommand::Options::read(ConsumedTopics& topics, RecordPrinter& printer) const {
+ClientResult<> ConsumeCommand::Options::read(ConsumedTopics& topics, RecordPrinter& printer,
+                                             std::uint64_t& count) const {
   BufferedOutput output;
-  std::uint64_t left = transfer.count_max();
+  Instant last_record = system_clock().now();
   std::optional<ClientError> failure;
   const auto show = [&](const RecordOrigin& origin, const wire::RecordView& record) {
     const auto printed = printer.print(origin, record, output.text());
     if (printed)
-      left -= *printed ? 1 : 0;
+      count += *printed ? 1 : 0;
     else if (transfer.continues_after_errors)
       print_notice("muir consume", printed.error().message);
     else
       failure = printed.error();
-    return left > 0 && !failure && !is_interrupted &&
+    return count < transfer.count_max() && !failure && !is_interrupted &&
            (is_unbuffered ? output.flush() : output.flush_if_large()).has_value();
   };
   while (!is_interrupted) {
+    const std::uint64_t before = count;
     const auto has_more = topics.poll(show);
     if (auto written = output.flush(); !written) return written;
     if (failure) return *failure;
     if (!has_more) return has_more.error();
-    if (!*has_more) break;
+    const Instant now = system_clock().now();
+    if (count > before) last_record = now;
+    if (!*has_more || (idle_ms > 0 && (now - last_record) / std::chrono::milliseconds{1} >= idle_ms)) break;
   }
   return topics.close();
 }

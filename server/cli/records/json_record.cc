@@ -198,6 +198,7 @@ ClientResult<JsonRecord> JsonRecord::parse(std::string_view line) {
     if (!name->is_string()) return client_error("topic: expected a string");
     record.topic = std::string(name->get_string());
   }
+  record.is_copy = object->contains("tstype");
   auto done = check_record_members(*object);
   if (done) done = read_json_number(*object, "partition", record.partition);
   if (done) done = read_json_number(*object, object->contains("ts") ? "ts" : "timestamp", record.timestamp);

@@ -34,6 +34,7 @@ struct JsonRecord {
   std::string topic;
   std::optional<std::int32_t> partition;
   std::optional<std::int64_t> timestamp;
+  bool is_copy = false;  // A consumer has printed it, so a topic has had this timestamp.
   Bytes key;
   Bytes value;
   std::vector<std::pair<std::string, Bytes>> headers;

@@ -54,6 +54,7 @@ ProduceCommand::ProduceCommand(const Command& program)
   command_.add_flag("-l,--lines", input.splits_files, "Split the files into records, like standard input");
   command_.add_flag("-T,--tee", input.echoes, "Copy the input to standard output");
   command_.add_flag("-P", options.transfer.has_mode, "kcat's name for this command");
+  command_.add_flag("--as-kafka-tool", input.imitates_kafka, "Read lines as kafka-console-producer does");
   add_output_option(command_, options.prints_json, "--output");
   const Command schemas = command_.add_group("Schemas", 0, 0);
   schemas

@@ -14,6 +14,7 @@
 #include "server/config/files/config_text.h"
 #include "wire/base/clock.h"
 #include "wire/base/owned_fd.h"
+#include "wire/codec/utf8.h"
 
 namespace muir::server {
 
@@ -52,7 +53,7 @@ ClientResult<> RecordInput::read_all(int fd, bool is_split) {
     input.erase(0, begin);
     if (input.size() > kRecordBytesMax)
       return client_error(fmt::format("a line of {} is longer than the largest possible record", source_));
-    if (!has_more)  // The last line may have no delimiter.
+    if (!has_more && !input.empty())  // The last line may have no delimiter.
       if (auto added = add_text(input, is_split); !added) return added;
     if (auto sent = topics_.send(); !sent) return sent;
     if (auto written = echo_.flush(); !written) return written;
@@ -71,12 +72,31 @@ ClientResult<bool> RecordInput::read_more(int fd, std::string& input) {
 }
 
 ClientResult<> RecordInput::add_text(std::string_view text, bool is_split) {
+  if (options_.imitates_kafka) return add_as_kafka(text);
   ++line_number_;
   const bool is_json = options_.is_json || !options_.value_schema.empty();
   if ((is_json ? trim(text) : text).empty() || left_ == 0) return {};  // Skips empty lines, as kcat does.
   --left_;
   if (options_.echoes) echo_.text().append(text).append(is_split ? options_.delimiter : "");
-  if (options_.is_json) return add_json(text);
+  return options_.is_json ? add_json(text) : add_line(text);
+}
+
+// Java also ends a line at a carriage return, and decodes it.  An empty line is a record.
+ClientResult<> RecordInput::add_as_kafka(std::string_view text) {
+  if (text.ends_with('\r')) text.remove_suffix(1);
+  for (std::size_t begin = 0; begin <= text.size();) {
+    const std::size_t end = std::min(text.find('\r', begin), text.size());
+    const std::string line = wire::replace_invalid_utf8(text.substr(begin, end - begin));
+    ++line_number_;
+    if (const auto& separator = options_.line.key_delimiter; separator && line.find(*separator) == std::string::npos)
+      return reject_line("it has no key separator");
+    if (auto added = add_line(line); !added) return added;
+    begin = end + 1;
+  }
+  return {};
+}
+
+ClientResult<> RecordInput::add_line(std::string_view text) {
   wire::NewRecord record = options_.line.read(text);
   record.timestamp = system_clock().wall_ms();
   record.headers = options_.headers;
@@ -87,10 +107,9 @@ ClientResult<> RecordInput::add_json(std::string_view text) {
   const auto parsed = JsonRecord::parse(text);
   if (!parsed) return reject_line(parsed.error().message);
   if (options_.topics.empty() && parsed->topic.empty()) return reject_line(R"(it has no "topic", and -t is not given)");
-  if (const std::string warning = warning_about_seconds(parsed->timestamp.value_or(0));
-      !warning.empty() && !std::exchange(has_warned_, true))
-    print_notice("muir produce",
-                 fmt::format("warning: line {}: {} Retention may delete such records at once.", line_number_, warning));
+  // Retention would delete such a record at once.
+  if (const std::string error = error_about_seconds(parsed->timestamp.value_or(0)); !error.empty() && !parsed->is_copy)
+    return reject_line(error);
   const auto view = [](const JsonRecord::Bytes& bytes) {
     return bytes ? wire::NullableBytes(as_bytes(*bytes)) : wire::NullableBytes();
   };

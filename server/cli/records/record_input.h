@@ -25,6 +25,7 @@ class RecordInput {
     bool uses_json_partition = true;
     bool splits_files = false;  // Otherwise a file is one record.
     bool echoes = false;
+    bool imitates_kafka = false;  // Lines are read as kafka-console-producer reads them.
     std::uint64_t count_max = 0;
     std::string key_schema, value_schema, message;  // As RecordEncoder takes them.  Empty: the bytes stay as they are.
     std::shared_ptr<SchemaRegistry> registry;
@@ -40,6 +41,8 @@ class RecordInput {
   ClientResult<> read_all(int fd, bool is_split);
   ClientResult<bool> read_more(int fd, std::string& input);  // Returns false at the end.
   ClientResult<> add_text(std::string_view text, bool is_split);
+  ClientResult<> add_as_kafka(std::string_view text);
+  ClientResult<> add_line(std::string_view text);
   ClientResult<> add_json(std::string_view text);
   ClientResult<> add(const std::vector<std::string>& topics, const wire::NewRecord& record,
                      std::optional<std::int32_t> partition);
@@ -54,7 +57,6 @@ class RecordInput {
   std::vector<char> chunk_ = std::vector<char>(256 * 1024);
   BufferedOutput echo_;
   std::map<std::string, RecordEncoder> encoders_;  // By the subject of the topic.
-  bool has_warned_ = false;
 };
 
 }  // namespace muir::server

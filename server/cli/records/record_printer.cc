@@ -34,6 +34,7 @@ void PrintOptions::add_to(const Command& command) {
   output.add("-D,--delimiter", delimiter, "Print this text after each record").show_default();
   output.add_flag("-O,--print-offset", prints_offset, "Print the offset and the key delimiter first");
   output.add_flag("-Z,--null", prints_null, "Print NULL for a key or value that is null or empty");
+  output.add_flag("--as-kafka-tool", imitates_kafka, "Print null and the final count as kafka-console-consumer does");
   output.add_flag("-J,--json", is_json, "Print each record as a JSON object on one line");
   add_output_option(output, is_json, "--output");
   output.add_flag("--decode", decodes, "Print Avro, Protobuf, JSON Schema and internal records as JSON");
@@ -53,7 +54,8 @@ void PrintOptions::add_to(const Command& command) {
 ClientResult<RecordPrinter> RecordPrinter::create(const PrintOptions& options, ClusterTarget& target) {
   RecordPrinter printer;
   printer.delimiter_ = unescape_delimiter(options.delimiter);
-  printer.prints_null_ = options.prints_null;
+  printer.empty_text_ = options.prints_null ? "NULL" : "";
+  printer.null_text_ = options.imitates_kafka ? "null" : printer.empty_text_;
   if (options.is_json && !options.format.empty()) return client_error("-f cannot be used with JSON output");
   if (!options.is_json) {
     auto format = RecordFormat::parse(format_text(options));
@@ -149,7 +151,7 @@ ClientResult<bool> RecordPrinter::print(const RecordOrigin& origin, const wire::
   const auto shown = [this](const wire::NullableBytes& bytes, const DecodedField& field) -> std::string_view {
     if (field.is_decoded()) return field.json;
     if (bytes && !bytes->empty()) return as_text(*bytes);
-    return prints_null_ ? "NULL" : "";
+    return bytes ? empty_text_ : null_text_;
   };
   format_->print(origin.topic, origin.partition, record, shown(record.key, key), shown(record.value, value), out);
   return true;

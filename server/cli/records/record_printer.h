@@ -22,6 +22,7 @@ struct PrintOptions {
   std::string delimiter = "\\n";
   bool prints_offset = false;
   bool prints_null = false;
+  bool imitates_kafka = false;
   bool is_json = false;
   std::vector<std::string> deserializers;
   std::string registry_url;
@@ -59,7 +60,8 @@ class RecordPrinter {
 
   std::optional<RecordFormat> format_;  // Absent for JSON.
   std::string delimiter_;
-  bool prints_null_ = false;
+  std::string_view null_text_;
+  std::string_view empty_text_;
   Reading key_;
   Reading value_;
   std::optional<RecordFilter> filter_;
