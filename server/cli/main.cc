@@ -164,6 +164,11 @@ void add_explain(const server::Command& acl, server::ExplainArguments& arguments
   explain.set_action([&arguments] { return server::explain_acl(arguments); });
 }
 
+// Returns the first word of the command line, or an empty text if that needs the options of all commands.
+std::string only_command(const std::string& first) {
+  return first.starts_with('-') || first == "help" || first == "completion" || first == "manual" ? "" : first;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -171,7 +176,7 @@ int main(int argc, char** argv) {
   const server::CommandLine command_line(
       "Muir: a Kafka broker and controller",
       fmt::format("muir {} (Kafka {}) commit {}", server::kVersion, server::kKafkaVersion, server::kCommit));
-  const server::Command program = command_line.program();
+  const server::Command program = command_line.program(only_command(argc > 1 ? argv[1] : ""));
 
   server::BrokerArguments broker_arguments;
   add_broker(program, broker_arguments);

@@ -11,6 +11,7 @@ from typing import Any
 
 from harness import tiering
 from harness.cluster.cluster import BOTH_ROLES, Cluster
+from harness.commands import must_muir, try_muir
 from harness.links import Linked
 from harness.polling import eventually
 from harness.schema_client import Client, errors_in
@@ -85,6 +86,18 @@ class SystemTopics(TieredCase):
         stale.start()
         eventually("the stale replica leads the other topic", lambda: ordinary.state().leader_id == 2, 90)
         self.assertEqual(metadata.state().leader_id, -1)
+
+    def test_own_commands_change_the_topic_of_a_coordinator_only_if_that_is_accepted(self) -> None:
+        broker = self.start_broker()
+        tiering.Transaction(self.topic().create(), "writer")
+        self.topic().admin.until(lambda one: not errors_in(one), "FindCoordinator", 2, key="readers")
+        for name in "__consumer_offsets", "__transaction_state":
+            for command in (("config", "set", "cleanup.policy=delete", f"--topic={name}"),
+                            ("topic", "add-partitions", name, "--total=2"), ("topic", "delete", name, "--yes")):
+                words = [*command, "-b", broker.address]
+                self.assertIn("--accept coordinator-state", try_muir(*words).stderr)
+                self.assertEqual(try_muir(*words, "--accept", "all").returncode, 2)
+                must_muir(*words, "--accept", "coordinator-state")
 
     def test_the_topic_of_a_link(self) -> None:
         linked = self.enterContext(Linked())

@@ -75,7 +75,7 @@ CommandLine::CommandLine(const std::string& description, const std::string& vers
 
 CommandLine::~CommandLine() = default;
 
-Command CommandLine::program() const { return Command(*app_, *actions_); }
+Command CommandLine::program(std::string chosen) const { return Command(*app_, *actions_, std::move(chosen)); }
 
 CommandTree CommandLine::tree() const {
   CommandTree tree{"muir", "muir", app_->get_description()};
@@ -107,36 +107,43 @@ int CommandLine::run(int argc, char** argv) const {
 }
 
 Option& Option::required() {
-  option_.required();
+  if (option_ != nullptr) option_->required();
   return *this;
 }
 
 Option& Option::show_default() {
-  option_.capture_default_str();
+  if (option_ != nullptr) option_->capture_default_str();
   return *this;
 }
 
 Option& Option::take_last() {
-  option_.take_last();
+  if (option_ != nullptr) option_->take_last();
   return *this;
 }
 
 Option& Option::take_one_value() {
-  option_.allow_extra_args(false);
+  if (option_ != nullptr) option_->allow_extra_args(false);
   return *this;
 }
 
 Option& Option::not_empty() {
-  option_.check([](const std::string& value) -> std::string { return value.empty() ? "must not be empty" : ""; });
+  if (option_ != nullptr)
+    option_->check([](const std::string& value) -> std::string { return value.empty() ? "must not be empty" : ""; });
   return *this;
 }
 
+Command Command::inner(CLI::App& app) const {
+  Command command(app, *actions_, "");
+  command.has_options_ = has_options_ && (chosen_.empty() || chosen_ == app.get_name());
+  return command;
+}
+
 Command Command::add_command(const std::string& name, const std::string& description) const {
-  return Command(*app_->add_subcommand(name, description), *actions_);
+  return inner(*app_->add_subcommand(name, description));
 }
 
 Command Command::add_group(const std::string& name, std::size_t min, std::size_t max) const {
-  return Command(*app_->add_option_group(name)->require_option(min, max), *actions_);
+  return inner(*app_->add_option_group(name)->require_option(min, max));
 }
 
 void Command::require_command() const { app_->require_subcommand(1); }
@@ -145,11 +152,12 @@ void Command::exclude(const Command& command) const { app_->excludes(command.app
 
 template <class Value>
 Option Command::add(const std::string& names, Value& value, const std::string& help) const {
+  if (!has_options_) return Option(nullptr);
   CLI::Option* const option = app_->add_option(names, value, help);
   if constexpr (std::is_integral_v<Value> || std::is_same_v<Value, std::optional<std::int32_t>> ||
                 std::is_same_v<Value, std::optional<std::int64_t>>)
     option->transform(CLI::Validator(remove_leading_zeros, ""));
-  return Option(*option);
+  return Option(option);
 }
 
 template Option Command::add(const std::string&, std::string&, const std::string&) const;
@@ -164,12 +172,13 @@ template Option Command::add(const std::string&, std::uint64_t&, const std::stri
 template Option Command::add(const std::string&, double&, const std::string&) const;
 
 Option Command::add_flag(const std::string& names, bool& value, const std::string& help) const {
-  return Option(*app_->add_flag(names, value, help));
+  return Option(has_options_ ? app_->add_flag(names, value, help) : nullptr);
 }
 
 Option Command::add_choice(const std::string& names, std::function<void(std::int64_t)> take,
                            const std::map<std::string, std::int64_t>& choices, const std::string& shown,
                            const std::string& help) const {
+  if (!has_options_) return Option(nullptr);
   CLI::Option* const option = app_->add_option_function<std::int64_t>(names, std::move(take), help);
   // Takes the number of a choice, too: scripts may use it.
   const auto choose = [choices, shown](std::string& text) -> std::string {
@@ -183,7 +192,7 @@ Option Command::add_choice(const std::string& names, std::function<void(std::int
     return is_number ? "" : fmt::format("{} is not one of {}", text, shown);
   };
   option->transform(CLI::Validator(choose, ""));
-  return Option(*option->type_name(shown));
+  return Option(option->type_name(shown));
 }
 
 void Command::set_example(const std::string& example) const { app_->footer(std::string(kExamplePrefix) + example); }

@@ -21,10 +21,10 @@ struct CommandTree;
 using CommandAction = std::function<int()>;
 using CommandActions = std::map<const CLI::App*, CommandAction>;
 
-// An option of a command.
+// An option of a command.  It is null if its command is not the chosen one.
 class Option {
  public:
-  explicit Option(CLI::Option& option) : option_(option) {}
+  explicit Option(CLI::Option* option) : option_(option) {}
 
   Option& required();
   Option& show_default();    // In the help: the value that the variable has now.
@@ -33,14 +33,15 @@ class Option {
   Option& not_empty();       // Refuses "", which a script gives when a variable is not set.
 
  private:
-  CLI::Option& option_;
+  CLI::Option* option_;
 };
 
 // A command of the program, or a group of its options.  Commands are defined through this class, because CLI11's
 // headers take ten seconds to compile in each file that uses them (ADR 108).  Copies are the same command.
 class Command {
  public:
-  Command(CLI::App& app, CommandActions& actions) : app_(&app), actions_(&actions) {}
+  Command(CLI::App& app, CommandActions& actions, std::string chosen)
+      : app_(&app), actions_(&actions), chosen_(std::move(chosen)) {}
 
   Command add_command(const std::string& name, const std::string& description) const;
   // Adds a group.  At least `min` and at most `max` of its options must be given; a `max` of 0 is no limit.
@@ -88,8 +89,12 @@ class Command {
                     const std::map<std::string, std::int64_t>& choices, const std::string& shown,
                     const std::string& help) const;
 
+  Command inner(CLI::App& app) const;
+
   CLI::App* app_;
   CommandActions* actions_;
+  std::string chosen_;  // If it is not empty, only the subcommand of this name gets options.
+  bool has_options_ = true;
 };
 
 // The command line of the program: one of several commands with its options.
@@ -98,8 +103,9 @@ class CommandLine {
   CommandLine(const std::string& description, const std::string& version);
   ~CommandLine();
 
-  // Returns the program, to which the commands are added.
-  Command program() const;
+  // Returns the program, to which the commands are added.  If one is `chosen`, the others get no options, because to
+  // define all takes a quarter of the time of a short command.
+  Command program(std::string chosen = "") const;
 
   CommandTree tree() const;
 

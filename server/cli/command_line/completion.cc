@@ -6,19 +6,13 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "wire/base/shell_quoted.h"
 #include "wire/base/text.h"
 
 namespace muir::server {
 namespace {
 
 using Words = std::vector<std::string>;
-
-// Quotes a word for bash and zsh.
-std::string shell_quoted(std::string_view text) {
-  std::string result = "'";
-  for (const char c : text) result += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return result + "'";
-}
 
 std::string fish_quoted(std::string_view text) { return "'" + with_backslash_before("\\'", text) + "'"; }
 

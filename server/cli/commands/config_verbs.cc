@@ -27,6 +27,7 @@ struct ConfigOptions {
   std::string group;
   std::string client_metrics;
   bool shows_all = false;
+  std::string accepted;
   std::vector<std::string> words;
 
   operations::OperationResult<operations::ConfigResource> resource() const {
@@ -61,7 +62,7 @@ JsonResult set(ClusterConnection& cluster, const ConfigOptions& options) {
   if (!values) return values.error();
   if (resource->type == operations::ConfigResource::Type::broker)
     for (const auto& [key, value] : *values) warn_about_misspelled_key(key);
-  return alter_configs(cluster, *resource, operations::ConfigChanges(values->begin(), values->end()));
+  return alter_configs(cluster, *resource, operations::ConfigChanges(values->begin(), values->end()), options.accepted);
 }
 
 JsonResult remove_configs(ClusterConnection& cluster, const ConfigOptions& options) {
@@ -72,7 +73,7 @@ JsonResult remove_configs(ClusterConnection& cluster, const ConfigOptions& optio
     if (key.find('=') != std::string::npos) return invalid_argument("Name the keys to delete without values.");
     changes[key] = std::nullopt;
   }
-  return alter_configs(cluster, *resource, changes);
+  return alter_configs(cluster, *resource, changes, options.accepted);
 }
 
 void show_configs(const json::value& result, Report& report) {
@@ -167,17 +168,18 @@ void add_config_verbs(Verbs& verbs, const Command& config, const Command& own_op
                      [options](ClusterConnection& cluster) { return describe_settings(cluster, *options); },
                      show_configs})
       .add_flag("--all", options->shows_all, "Also show inherited values and defaults");
-  add_with_resource({"set", "Set configuration keys in a running cluster",
-                     "muir config set --topic orders retention.ms=86400000",
-                     [options](ClusterConnection& cluster) { return set(cluster, *options); }, show_config_change})
-      .add("SETTING", options->words, "KEY=VALUE")
-      .required();
-  add_with_resource({"delete", "Delete configuration keys, so that they have their defaults again",
-                     "muir config delete --topic orders retention.ms",
-                     [options](ClusterConnection& cluster) { return remove_configs(cluster, *options); },
-                     show_config_change, Verb::Effect::destructive})
-      .add("KEY", options->words, "Name of a key")
-      .required();
+  const Command setting = add_with_resource(
+      {"set", "Set configuration keys in a running cluster", "muir config set --topic orders retention.ms=86400000",
+       [options](ClusterConnection& cluster) { return set(cluster, *options); }, show_config_change});
+  setting.add("SETTING", options->words, "KEY=VALUE").required();
+  const Command deleting =
+      add_with_resource({"delete", "Delete configuration keys, so that they have their defaults again",
+                         "muir config delete --topic orders retention.ms",
+                         [options](ClusterConnection& cluster) { return remove_configs(cluster, *options); },
+                         show_config_change, Verb::Effect::destructive});
+  deleting.add("KEY", options->words, "Name of a key").required();
+  for (const Command& command : {setting, deleting})
+    command.add("--accept", options->accepted, "coordinator-state: end the compaction of a coordinator's topic");
 }
 
 void add_quota_verbs(Verbs& verbs, const Command& quota) {

@@ -7,6 +7,7 @@
 
 #include "server/cli/target/time_option.h"
 #include "server/client/admin/cluster.h"
+#include "server/client/admin/hanging_transactions.h"
 #include "server/client/admin/record_deletion.h"
 #include "server/client/admin/topics.h"
 #include "server/client/tiering/tiered_usage.h"
@@ -28,6 +29,7 @@ struct TopicOptions {
   std::optional<std::int32_t> partition;
   std::optional<std::int64_t> before_offset;
   std::string before_time;
+  std::string accepted;
   bool has_all_records = false;
 };
 
@@ -68,7 +70,8 @@ void show_topic(const json::value& result, Report& report) {
     report.add_fields(*tiered, {{"Local", "local_bytes", bytes_text},
                                 {"Remote", "remote_bytes", bytes_text},
                                 {"Upload lag", "upload_lag_bytes", bytes_text},
-                                {"Upload lag in segments", "upload_lag_segments"}});
+                                {"Upload lag in segments", "upload_lag_segments"},
+                                {"Upload lag in seconds", "upload_lag_seconds"}});
   }
   std::vector<Column> columns = with_replicas({});
   columns.insert(columns.end(),
@@ -127,8 +130,23 @@ void show_deleted_records(const json::value& result, Report& report) {
                                                         : "Deleted the records.");
 }
 
+void show_aborted(const json::value& result, Report& report) {
+  const json::value& transactions = result.at("transactions");
+  if (transactions.as_array().empty()) return report.add_sentence("No transaction hangs in this topic.");
+  report.add_table(transactions,
+                   {{"PARTITION", "partition"}, {"PRODUCER-ID", "producer_id"}, {"FIRST-OFFSET", "first_offset"}});
+  report.add_sentence(result.at("is_dry_run").as_bool() ? "Nothing was changed. Add --yes to abort these transactions."
+                                                        : "Aborted these transactions.");
+}
+
+int exit_code_of_abort(const json::value& result) {
+  return result.at("transactions").as_array().empty() ? Verbs::kDone : exit_code_of_preview(result);
+}
+
 JsonResult remove_topics(ClusterConnection& cluster, const TopicOptions& options) {
-  if (options.is_confirmed) return delete_topic(cluster, options.topic.name);
+  if (options.is_confirmed) return delete_topic(cluster, options.topic.name, options.accepted);
+  if (const auto kept = operations::check_keeps_coordinator_state(options.topic.name, options.accepted); !kept)
+    return kept.error();
   const auto topic = describe_topic(cluster, options.topic.name);
   if (!topic) return topic.error();
   return operations::invalid_argument(
@@ -244,18 +262,28 @@ void add_topic_verbs(Verbs& verbs, const Command& topic) {
   records.add("--before-offset", options->before_offset, "Those before this offset").not_empty();
   records.add("--before-time", options->before_time, "Those before " + kTimeForms).not_empty();
   records.add_flag("--all", options->has_all_records, "All");
-  add_with_name({"delete", "Delete a topic with its records", "muir topic delete orders --yes",
-                 [options](ClusterConnection& cluster) { return remove_topics(cluster, *options); },
-                 show_deleted_topics, Verb::Effect::destructive})
-      .add_flag("--yes", options->is_confirmed, "Do it; without this, only say what would be deleted");
-  add_with_name({"add-partitions", "Add partitions to a topic; this changes the partition that a key is written to",
-                 "muir topic add-partitions orders --total 12",
+  const Command deletion =
+      add_with_name({"delete", "Delete a topic with its records", "muir topic delete orders --yes",
+                     [options](ClusterConnection& cluster) { return remove_topics(cluster, *options); },
+                     show_deleted_topics, Verb::Effect::destructive});
+  deletion.add_flag("--yes", options->is_confirmed, "Do it; without this, only say what would be deleted");
+  const Command growth = add_with_name(
+      {"add-partitions", "Add partitions to a topic; this changes the partition that a key is written to",
+       "muir topic add-partitions orders --total 12",
+       [options](ClusterConnection& cluster) {
+         return add_partitions(cluster, options->topic.name, options->topic.partition_count, options->accepted);
+       },
+       show_grown});
+  growth.add("--total", options->topic.partition_count, "Number of partitions afterwards").required();
+  for (const Command& command : {deletion, growth})
+    command.add("--accept", options->accepted, "coordinator-state: do it also to the topic of a coordinator");
+  add_with_name({"abort-hanging", "Abort the open transactions of a topic that no coordinator knows",
+                 "muir topic abort-hanging orders --yes",
                  [options](ClusterConnection& cluster) {
-                   return add_partitions(cluster, options->topic.name, options->topic.partition_count);
+                   return abort_hanging_transactions(cluster, options->topic.name, !options->is_confirmed);
                  },
-                 show_grown})
-      .add("--total", options->topic.partition_count, "Number of partitions afterwards")
-      .required();
+                 show_aborted, Verb::Effect::destructive, exit_code_of_abort})
+      .add_flag("--yes", options->is_confirmed, "Do it; without this, only list them");
 }
 
 void add_cluster_verbs(Verbs& verbs, const Command& cluster) {

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "server/client/admin/json_values.h"
+#include "server/client/admin/topics.h"
 #include "server/client/connection/cluster_layout.h"
 #include "wire/schema/describe_configs_request.h"
 #include "wire/schema/describe_configs_response.h"
@@ -94,8 +95,12 @@ JsonResult describe_configs(ClusterConnection& cluster, const ConfigResource& re
                       {"configs", sorted_by(std::move(configs), {"name"})}};
 }
 
-JsonResult alter_configs(ClusterConnection& cluster, const ConfigResource& resource, const ConfigChanges& changes) {
+JsonResult alter_configs(ClusterConnection& cluster, const ConfigResource& resource, const ConfigChanges& changes,
+                         std::string_view accepted) {
   if (changes.empty()) return invalid_argument("Name at least one key to change.");
+  const auto policy = changes.find("cleanup.policy");
+  if (resource.type == ConfigResource::Type::topic && policy != changes.end() && policy->second != "compact")
+    if (const auto checked = check_keeps_coordinator_state(resource.name, accepted); !checked) return checked.error();
   const auto address = address_for(cluster, resource);
   if (!address) return address.error();
   wire::IncrementalAlterConfigsRequest request;

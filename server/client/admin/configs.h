@@ -33,6 +33,7 @@ using ConfigChanges = std::map<std::string, std::optional<std::string>>;
 
 // Makes all changes or none, and keeps the other keys.  Brokers apply them shortly afterwards.
 // {"resource_type", "resource_name", "set": [KEY], "deleted": [KEY]}
-JsonResult alter_configs(ClusterConnection& cluster, const ConfigResource& resource, const ConfigChanges& changes);
+JsonResult alter_configs(ClusterConnection& cluster, const ConfigResource& resource, const ConfigChanges& changes,
+                         std::string_view accepted = "");
 
 }  // namespace muir::server::operations

@@ -9,6 +9,7 @@
 #include "server/client/admin/json_values.h"
 #include "server/client/admin/replica_sizes.h"
 #include "server/client/connection/cluster_layout.h"
+#include "server/metadata/state/system_topics.h"
 #include "wire/schema/create_partitions_request.h"
 #include "wire/schema/create_partitions_response.h"
 #include "wire/schema/create_topics_request.h"
@@ -176,7 +177,20 @@ JsonResult create_topic(ClusterConnection& cluster, const NewTopic& topic) {
       {"warnings", await_leaders(cluster, topic.name, 0, count)}};
 }
 
-JsonResult delete_topic(ClusterConnection& cluster, const std::string& name) {
+// A coordinator finds a group or a transaction by the number of partitions, so more of them lose state too.
+OperationResult<> check_keeps_coordinator_state(const std::string& name, std::string_view accepted) {
+  if (!accepted.empty() && accepted != kCoordinatorStateFinding)
+    return invalid_argument(fmt::format("The only finding that can be accepted here is {}.", kCoordinatorStateFinding));
+  const SystemTopic* const topic = find_system_topic(name);
+  if (topic == nullptr || topic->is_guarded() || !accepted.empty()) return {};
+  return refused(ErrorCode::POLICY_VIOLATION, "",
+                 fmt::format("All groups or transactions in {} would lose their state, such as their offsets. To do it "
+                             "anyway, give the command --accept {}.",
+                             name, kCoordinatorStateFinding));
+}
+
+JsonResult delete_topic(ClusterConnection& cluster, const std::string& name, std::string_view accepted) {
+  if (const auto checked = check_keeps_coordinator_state(name, accepted); !checked) return checked.error();
   const auto layout = read_layout(cluster, std::vector<std::string>());
   if (!layout) return layout.error();
   const wire::DeleteTopicsRequest request{.topic_names = {name}, .timeout_ms = cluster.broker_timeout_ms()};
@@ -188,7 +202,9 @@ JsonResult delete_topic(ClusterConnection& cluster, const std::string& name) {
   return json::object{{"name", json_text(name)}};
 }
 
-JsonResult add_partitions(ClusterConnection& cluster, const std::string& name, std::int32_t partition_count) {
+JsonResult add_partitions(ClusterConnection& cluster, const std::string& name, std::int32_t partition_count,
+                          std::string_view accepted) {
+  if (const auto checked = check_keeps_coordinator_state(name, accepted); !checked) return checked.error();
   const auto layout = read_layout(cluster, std::vector{name});
   if (!layout) return layout.error();
   const auto topic = layout->topic(name);

@@ -31,11 +31,17 @@ struct NewTopic {
 // {"name", "id", "partition_count", "replication_factor", "warnings"}
 JsonResult create_topic(ClusterConnection& cluster, const NewTopic& topic);
 
+inline constexpr std::string_view kCoordinatorStateFinding = "coordinator-state";
+
+// Fails for the topic of a coordinator, unless `accepted` is that finding.  The next two functions call it.
+OperationResult<> check_keeps_coordinator_state(const std::string& name, std::string_view accepted);
+
 // {"name"}
-JsonResult delete_topic(ClusterConnection& cluster, const std::string& name);
+JsonResult delete_topic(ClusterConnection& cluster, const std::string& name, std::string_view accepted = {});
 
 // Adds partitions so that the topic has `partition_count` in total, and waits until the new ones have leaders.
 // {"name", "partition_count", "warnings"}
-JsonResult add_partitions(ClusterConnection& cluster, const std::string& name, std::int32_t partition_count);
+JsonResult add_partitions(ClusterConnection& cluster, const std::string& name, std::int32_t partition_count,
+                          std::string_view accepted = {});
 
 }  // namespace muir::server::operations

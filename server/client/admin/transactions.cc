@@ -35,13 +35,14 @@ json::object transaction_of(const wire::DescribeTransactionsResponse::Transactio
 
 // Returns how many transactional ids the broker has.
 OperationResult<std::int64_t> add_transactions_of(ClusterConnection& cluster, std::int32_t broker_id,
-                                                  const std::string& address, std::size_t limit,
+                                                  const std::string& address, std::size_t limit, bool only_open,
                                                   json::array& transactions) {
   const std::string subject = fmt::format("the transactions of broker {}", broker_id);
   auto listed = cluster.call<wire::ListTransactionsResponse>(address, wire::ListTransactionsRequest());
   if (!listed) return listed.error();
   if (listed->error_code != wire::ErrorCode::NONE) return refused(listed->error_code, subject);
   auto& states = listed->transaction_states;
+  if (only_open) std::erase_if(states, [](const auto& one) { return !is_open_transaction(one.transaction_state); });
   std::ranges::sort(states, {}, [](const auto& one) {
     return std::pair(!is_open_transaction(one.transaction_state), one.transactional_id);
   });
@@ -60,13 +61,13 @@ OperationResult<std::int64_t> add_transactions_of(ClusterConnection& cluster, st
 
 }  // namespace
 
-JsonResult list_transactions(ClusterConnection& cluster, std::size_t limit) {
+JsonResult list_transactions(ClusterConnection& cluster, std::size_t limit, bool only_open) {
   const auto layout = read_layout(cluster, std::vector<std::string>());
   if (!layout) return layout.error();
   json::array transactions, warnings;
   std::int64_t count = 0;
   for (const auto& [id, address] : layout->brokers) {
-    const auto added = add_transactions_of(cluster, id, address, limit, transactions);
+    const auto added = add_transactions_of(cluster, id, address, limit, only_open, transactions);
     if (added)
       count += *added;
     else
