@@ -169,9 +169,28 @@ class Topics(Keeping):
         m.add_acl(side, "bob", "public")
         m.add_acl(side, "alice", "private")
         self.delete("orders")
-        self.refused("more users read public", "topic", "undelete", "orders", "--as", "public")
+        self.refused("more users read public", "topic", "undelete", "orders", "--as", "public", "--accept", "new-readers")
         self.refused("reserved", "topic", "undelete", "orders", "--as", "__transaction_state")
         self.topic("undelete", "orders", "--as", "private")
+
+    def test_a_later_owner_of_the_name_does_not_get_the_topic(self) -> None:
+        for tenant in (), ("super.users=User:ANONYMOUS",):
+            side = self.start(settings=m.AUTHORIZER, tenant=tenant)
+            for name in "orders", "unchanged":
+                side.create_topic(name)
+                m.add_acl(side, "alice", name)
+                self.delete(name)
+            for name, user in ("orders", "bob"), ("unchanged", "alice"), ("elsewhere", "bob"):
+                m.remove_acls(side, name)
+                m.add_acl(side, user, name)
+            self.refused("--accept new-readers", "topic", "undelete", "orders")
+            self.refused("--accept new-readers", "topic", "undelete", "orders", "--as", "elsewhere")
+            self.refused("--accept takes new-readers", "topic", "undelete", "orders", "--accept", "all")
+            self.topic("undelete", "unchanged")
+            self.topic("undelete", "orders", "--accept", "new-readers")
+        self.delete("orders")
+        side.muir("tenant", "alter", "acme", "--set", "acls.enable=false")
+        self.refused("--accept new-readers", "topic", "undelete", "orders")
 
     def test_permissions(self) -> None:
         side = self.start(settings=m.AUTHORIZER | {"super.users": "User:nobody", "allow.everyone.if.no.acl.found": "true"})

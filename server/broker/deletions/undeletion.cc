@@ -67,6 +67,17 @@ bool choose_logs(const DeletionNote::Partition& partition, std::vector<KeptLog>&
   return has_all && (logs.empty() || !logs.front().is_damaged);
 }
 
+// A broker that crashes within a removal and then loses its replica leaves a log without usable records.  It does not
+// count if a replica has seen all removals, because the topic still has what that one has not kept.
+void drop_abandoned_logs(const PartitionRegistration& source, std::vector<KeptLog>& logs) {
+  const auto is_of_replica = [&source](const KeptLog& log) { return contains(source.replicas, NodeId{log.broker}); };
+  const auto has_seen_all = [&](const KeptLog& log) {
+    return is_of_replica(log) && log.removed.end >= 0 && log.knows_start && log.knows_end;
+  };
+  if (std::ranges::any_of(logs, has_seen_all))
+    std::erase_if(logs, [&](const KeptLog& log) { return log.is_damaged && log.held.empty() && !is_of_replica(log); });
+}
+
 // The same for removed records.  A partition may have lost none.  `counts_joins` assumes that they will succeed.
 bool choose_removed(const DeletionNote::Partition& partition, const PartitionRegistration* source, bool has_same_leader,
                     const KeptSurvey& survey, bool counts_joins, ReturnPlan& plan) {
@@ -76,6 +87,7 @@ bool choose_removed(const DeletionNote::Partition& partition, const PartitionReg
   const bool needs_store = std::ranges::any_of(logs, &KeptLog::needs_store);
   const bool has_leaders = source == nullptr || survey.leaders_respond(*source, has_same_leader);
   if (logs.empty()) return all_respond || (has_leaders && std::ranges::any_of(partition.in_sync, responds));
+  if (source != nullptr) drop_abandoned_logs(*source, logs);
   RecordsChoice choice = choose_records(std::move(logs), partition.replicas.size(), all_respond);
   logs = std::move(choice.logs);
   plan.has_failed_copy |= counts_joins ? needs_store && !choice.is_complete_after_join

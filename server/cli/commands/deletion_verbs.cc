@@ -108,6 +108,7 @@ void add_deletion_verbs(Verbs& verbs, const Command& topic) {
   undelete.add("--as", options->query.new_name, "New name; default: the old one, or NAME-undeleted if that is taken")
       .not_empty();
   undelete.add_flag("--accept-loss", options->query.accepts_loss, "Do it although partitions are incomplete");
+  undelete.add("--accept", options->query.accepted, "new-readers: do it although more users may read the topic now");
   purge.add_flag("--yes", options->is_confirmed, "Do it; without this, only say what would be removed");
   const Command protect = add({"protect",
                                "Reject the deletion of topics and their records",

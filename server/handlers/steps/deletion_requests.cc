@@ -8,6 +8,7 @@
 #include "server/metadata/links/link_record.h"
 #include "server/metadata/state/protections.h"
 #include "server/metadata/state/system_topics.h"
+#include "server/metadata/state/topic_readers.h"
 #include "server/replica/repair/remains_keeper.h"
 #include "server/request/verdicts.h"
 #include "server/runtime/log.h"
@@ -20,31 +21,23 @@ namespace {
 namespace json = boost::json;
 using auth::Operation;
 
-// Returns whether somebody may read the topic `to` who may not read `from`.  In doubt it returns true.
-bool has_more_readers(const MetadataImage& access, const auth::Authorizer& authorizer, std::string_view from,
+// Returns whether somebody may read the topic `to` now who may not read by `readers`.
+bool has_more_readers(const MetadataImage& access, const auth::Authorizer& authorizer, const TopicReaders& readers,
                       std::string_view to) {
-  if (!authorizer.is_configured()) return false;
-  const auto is_open = [&](std::string_view name) {
-    const auth::Principal nobody;
-    return authorizer.decide(access.acls.index(), {nobody, ""}, Operation::READ, {auth::ResourceType::TOPIC, name})
-               .rule == auth::Decision::Rule::default_allow;
-  };
-  const auto rules = [&](std::string_view name, auth::Permission permission) {
-    const auth::AclFilter filter{.resource_type = auth::ResourceType::TOPIC,
-                                 .resource_name = name,
-                                 .pattern_type = auth::PatternType::MATCH,
-                                 .permission = permission};
-    std::set<std::pair<std::string_view, std::string_view>> found;
-    for (const auto& [id, acl] : access.acls.all())
-      if ((acl->operation == Operation::READ || acl->operation == Operation::ALL) && filter.matches(*acl))
-        found.emplace(acl->principal, acl->host);
-    return found;
-  };
-  if (is_open(from) || is_open(to)) return !is_open(from);
-  const auto readers = rules(to, auth::Permission::ALLOW);
-  return !readers.empty() &&
-         (!std::ranges::includes(rules(from, auth::Permission::ALLOW), readers) ||
-          !std::ranges::includes(rules(to, auth::Permission::DENY), rules(from, auth::Permission::DENY)));
+  const auth::Principal nobody;
+  const auto without_acls =
+      authorizer.decide(auth::AclIndex(), {nobody, ""}, Operation::READ, {auth::ResourceType::TOPIC, to});
+  return authorizer.is_configured() &&
+         TopicReaders::of(access, to).exceed(readers, without_acls.rule == auth::Decision::Rule::default_allow);
+}
+
+// A tenant can turn its ACLs off, or open the topics without any, so the result has the effect of these settings.
+TopicReaders readers_in_tenant(const Tenant& tenant, std::string_view stored) {
+  TopicReaders readers;
+  if (tenant.authorizer().is_configured()) readers = TopicReaders::of(*tenant.access(), tenant.to_client(stored));
+  if (!tenant.authorizer().is_configured() || (!readers.has_acls && tenant.settings().allow_everyone_if_no_acl_found))
+    readers.allow_everybody();
+  return readers;
 }
 
 // One call.  Names are stored ones, except in `query_` and in results.
@@ -224,6 +217,14 @@ class DeletionRequest {
     }
   }
 
+  bool has_new_readers(const DeletionNote& note, const Tenant* owner, const std::string& name) const {
+    if (owner != nullptr && owner->owns(name) && !note.tenant_readers.empty() &&
+        readers_in_tenant(*owner, name).exceed(TopicReaders::parse(note.tenant_readers), false))
+      return true;
+    return !note.readers.empty() &&
+           has_more_readers(*image_, ctx_.services().authorizer, TopicReaders::parse(note.readers), name);
+  }
+
   // Returns why the topic cannot return under this name, or an empty text.
   Task<std::string> check_name(const DeletionNote& note, const std::string& name) {
     bool is_allowed = co_await may(Operation::READ, note.topic);
@@ -236,6 +237,11 @@ class DeletionRequest {
     if (owner && owner->settings().state == TenantState::deleting) co_return "its tenant is being deleted";
     if (image_->topics.find(StoredTopicView(name)) != nullptr)
       co_return fmt::format("the topic {} exists", shown(name));
+    if (query_.accepted.empty() && has_new_readers(note, owner.get(), name))
+      co_return fmt::format(
+          "the ACLs let users read {} who could not read it at the deletion. See `muir acl list`. Change them, choose "
+          "a name with --as, or add --accept {}",
+          shown(name), kNewReadersFinding);
     if (name == note.topic) co_return "";
     if (find_system_topic(name) != nullptr || find_system_topic(shown(name)) != nullptr ||
         (tenants() != nullptr && owner_prefix_of(name) != owner_prefix_of(note.topic)))
@@ -244,8 +250,9 @@ class DeletionRequest {
     if (authorizer.is_remote() && query_.new_name.empty())
       co_return "its name is taken. Choose one with the same readers, with --as";
     if ((owner &&
-         has_more_readers(*owner->access(), authorizer, owner->to_client(note.topic), owner->to_client(name))) ||
-        has_more_readers(*image_, ctx_.services().authorizer, note.topic, name))
+         has_more_readers(*owner->access(), authorizer,
+                          TopicReaders::of(*owner->access(), owner->to_client(note.topic)), owner->to_client(name))) ||
+        has_more_readers(*image_, ctx_.services().authorizer, TopicReaders::of(*image_, note.topic), name))
       co_return fmt::format("the ACLs let more users read {}. Change them, or choose a name with --as", shown(name));
     co_return "";
   }
@@ -264,6 +271,12 @@ class DeletionRequest {
 
   Task<LinkReply> undelete(std::int64_t began_ms) {
     if (!older_broker().empty()) co_return LinkError{older_broker(), true};
+    if (!query_.accepted.empty()) {
+      co_await load_cluster_verdict(ctx_, Operation::ALTER);
+      if (query_.accepted != kNewReadersFinding)
+        co_return LinkError{fmt::format("--accept takes {}.", kNewReadersFinding), true};
+      if (!ctx_.may_cluster(Operation::ALTER)) co_return LinkError{"--accept needs Alter on the cluster.", true};
+    }
     const bool needs_one = query_.since_ms < 0 || !query_.new_name.empty();
     if (notes_.size() > 1 && needs_one) co_await drop_empty_notes();
     if (notes_.size() > 1 && needs_one)
@@ -328,6 +341,32 @@ Task<LinkReply> serve_deletion_call(RequestContext& ctx, LinkCall wanted) {
   if (!query) co_return query.error();
   DeletionRequest request(ctx, std::move(*query));
   co_return co_await request.serve(wanted.verb);
+}
+
+// A failure does not stop the change, which may be a revocation.
+Task<void> prepare_to_change_access(RequestContext& ctx, std::string tenant_name, wire::ApiKey api) {
+  constexpr std::size_t kNotesPerChange = 200;
+  using enum wire::ApiKey;
+  if (api != CREATE_ACLS && api != DELETE_ACLS && api != INCREMENTAL_ALTER_CONFIGS) co_return;
+  const TenantSet* const tenants = ctx.services().tenants->current();
+  const auto tenant = tenants == nullptr ? nullptr : tenants->find(tenant_name);
+  if (!tenant) co_return;
+  const MetadataImagePtr image = ctx.services().metadata.image();
+  std::vector<DeletionEntry> entries = deletions_with_prefix(*image, tenant->prefix());
+  std::erase_if(entries, [](const DeletionEntry& entry) { return entry.has_tenant_readers; });
+  while (!entries.empty()) {
+    DeletionChange change;
+    for (; !entries.empty() && change.tenant_readers.size() < kNotesPerChange; entries.pop_back()) {
+      if (ctx.budget.is_spent(1 + tenant->access()->acls.all().size() / 16)) co_await ctx.budget.next();
+      change.tenant_readers[entries.back().id.to_string()] = readers_in_tenant(*tenant, entries.back().topic).to_text();
+    }
+    DeletionRequest request(ctx, DeletionQuery());
+    const auto done = co_await request.commit(std::move(change));
+    if (done) continue;
+    log_warn("Failed to note who could read the deleted topics of a tenant", field("tenant", tenant_name),
+             field("error", done.error().message));
+    co_return;
+  }
 }
 
 // With a controller of another release nothing is kept, and the records are deleted as before.

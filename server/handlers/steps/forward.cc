@@ -6,6 +6,7 @@
 #include "server/broker/tenants/tenant_store.h"
 #include "server/config/authorizer_config.h"
 #include "server/errors/quorum_errc.h"
+#include "server/handlers/steps/deletion_requests.h"
 #include "server/kraft/channel/node_services.h"
 #include "server/request/api_permissions.h"
 #include "server/request/authorizers/forwarded_token.h"
@@ -51,6 +52,7 @@ Task<Result<ControllerReply>> decide_for_tenant(RequestContext& ctx, ControllerM
     co_return co_await services.get<NodeServices>().controller.send(messages, surroundings);
   TenantStore& store = services.get<TenantStore>();
   const std::string tenant = ctx.session().tenant->name();
+  co_await prepare_to_change_access(ctx, tenant, messages.elsewhere.api_key());
   const auto change = [&] { return store.change_access(tenant, messages.here, surroundings); };
   auto texts = co_await call(*services.shards.front(), change);
   if (!texts) co_return texts.error();
@@ -64,10 +66,6 @@ std::string_view token_to_forward(RequestContext& ctx) {
   return ctx.keep(encode_forwarded_token(*session.access_token, session.principal.name));
 }
 
-bool depends_on_proof(RequestContext& ctx) {
-  return ctx.session().proof != nullptr && ends_with_credentials(ctx.session(), closes_on_removal(ctx.services()));
-}
-
 Task<Result<ControllerReply>> decide(RequestContext& ctx, ControllerMessages messages, ControllerRequest surroundings) {
   const Session& session = ctx.session();
   if (session.tenant != nullptr) return decide_for_tenant(ctx, messages, surroundings);
@@ -75,7 +73,9 @@ Task<Result<ControllerReply>> decide(RequestContext& ctx, ControllerMessages mes
   // A controller that is not active refuses: the broker or the tool then asks the active one.
   if (session.is_controller_listener) return controller.decide(messages, surroundings);
   RemoteController::Client client{session.principal, session.client_host, ctx.client_id, token_to_forward(ctx)};
-  if (depends_on_proof(ctx)) client.proof = ctx.keep(session.proof->encode());
+  const bool with_credentials = ends_with_credentials(session, closes_on_removal(ctx.services()));
+  if (session.proof != nullptr && (with_credentials || session.proof->password))
+    client.proof = ctx.keep(session.proof->encode(with_credentials));
   return controller.forward(messages, surroundings, client);
 }
 
@@ -100,7 +100,7 @@ Task<void> until_published(RequestContext& ctx, Offset end, std::chrono::millise
 // For a tenant, `state` has its users and ACLs, and its store has published all changes on the calling shard.
 bool RequestPermissions::hold_in(const MetadataImage& state) const {
   const Session& session = ctx_.session();
-  if (session.tenant == nullptr && depends_on_proof(ctx_) && !removed_from_cluster(state, session).empty())
+  if (session.tenant == nullptr && !removed_from_cluster(state, session, closes_on_removal(ctx_.services())).empty())
     return false;
   if (!changes_access(ctx_.api_key)) return true;
   const auth::Authorizer* authorizer = &ctx_.authorizer();

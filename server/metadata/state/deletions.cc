@@ -101,6 +101,8 @@ DynamicConfigs to_configs(const DeletionNote& note) {
   DynamicConfigs configs{{"user", note.user}};
   for (const auto& [key, member] : kNoteNumbers) configs[key] = std::to_string(note.*member);
   if (note.is_of_records()) configs["source"] = note.source_id.to_string();
+  if (!note.readers.empty()) configs["readers"] = note.readers;
+  if (!note.tenant_readers.empty()) configs["tenant.readers"] = note.tenant_readers;
   if (note.has_returned) configs["returned"] = "true";
   for (const auto& [key, value] : note.settings) configs["setting:" + key] = value;
   for (const auto& [producer, is_commit] : note.commits)
@@ -133,6 +135,8 @@ std::optional<DeletionNote> find_deletion(const MetadataImage& image, const Uuid
   for (const auto& [key, member] : kNoteNumbers) note.*member = note_number(note_text(configs, key));
   note.source_id = note_id(note_text(configs, "source"));
   note.user = note_text(configs, "user");
+  note.readers = note_text(configs, "readers");
+  note.tenant_readers = note_text(configs, "tenant.readers");
   note.has_returned = configs.contains("returned");
   for (const auto& [key, value] : configs) read_note_part(key, value, note);
   return note;
@@ -149,6 +153,7 @@ std::vector<DeletionEntry> deletions_with_prefix(const MetadataImage& image, std
     entry.time_ms = note_number(note_text(*at->second, "time"));
     entry.until_ms = note_number(note_text(*at->second, "until"));
     entry.is_of_records = at->second->contains("source");
+    entry.has_tenant_readers = at->second->contains("tenant.readers");
     for (const auto& [key, value] : *at->second)
       entry.bytes +=
           kEntryOverheadBytes + key.size() + (value.size() * (key.starts_with("layout") ? kLayoutWeight : 1));

@@ -41,6 +41,10 @@ struct DeletionNote {
   std::int64_t partition_epoch = 0;
   std::int64_t source_epochs = 0;  // The result of leader_epochs_of_source() when the note began.
   bool has_returned = false;
+  // TopicReaders::to_text() of the cluster's ACLs at the deletion, and of the tenant's before their first later change.
+  // Empty if they are unknown.
+  std::string readers;
+  std::string tenant_readers;
   DynamicConfigs settings;
   std::vector<Partition> partitions;
   std::map<std::int64_t, bool> commits;  // By producer id: the outcome of its first transaction that ended afterwards.
@@ -55,6 +59,7 @@ struct DeletionEntry {
   std::int64_t until_ms = 0;
   std::size_t bytes = 0;
   bool is_of_records = false;
+  bool has_tenant_readers = false;
 };
 
 ConfigResource deletion_resource(const DeletionNote& note);

@@ -169,6 +169,11 @@ LinkResult<> write_deletion_change(const DecideContext& context, const DeletionC
     auto note = find_deletion(image, id);
     if (note && note->commits.emplace(change.producer_id, change.is_commit).second) write_note(image, *note, records);
   }
+  for (const auto& [id_text, readers] : change.tenant_readers) {
+    const auto id = Uuid::parse(id_text);
+    auto note = id ? find_deletion(image, *id) : std::nullopt;
+    if (note && std::exchange(note->tenant_readers, readers).empty()) write_note(image, *note, records);
+  }
   if (const ApiError error = problem_with_notes(records); error.failed())
     return LinkError{error.message.value_or("A value is too long for the metadata log."), true};
   return write_protections(image, change, records);
