@@ -6,6 +6,7 @@
 #include <sys/resource.h>
 
 #include "server/config/machine/memory_share.h"
+#include "server/request/client_proof.h"
 #include "server/request/login/tenant_logins.h"
 #include "server/request/tenancy.h"
 #include "server/runtime/log.h"
@@ -15,6 +16,7 @@
 #include "server/tenancy/quota/client_quota_manager.h"
 #include "server/tenancy/quota/login_rates.h"
 #include "server/tenancy/quota/tenant_budget.h"
+#include "server/tenancy/tenant/shared_trust.h"
 #include "server/tenancy/tenant/tenant_cache.h"
 #include "server/tenancy/tenant/tenant_security.h"
 #include "server/tenancy/tenant/tenant_session.h"
@@ -105,6 +107,15 @@ Task<Result<>> TenantAdmission::choose_credentials(Session& session, Transport& 
 Task<Result<>> TenantAdmission::finish_login(Session& session) const {
   attend_tenant(services_, session);
   if (session.tenant == nullptr) co_return ok();  // Its first request is rejected.
+  if (session.tenancy->is_own_user) {
+    const TenantSet tenants = *services_.tenants->current();
+    std::string why;
+    const std::function<void()> compare = [&] {
+      why = ambiguity_of_certificate(tenants, *session.tenant, session.proof->certificates);
+    };
+    co_await run_login_step(services_, session, *session.tenant, compare);
+    if (!why.empty()) co_return reject_handshake(session, session.tenant, why);
+  }
   const bool has_turn = co_await finish_tenant_login(services_, session);
   if (!has_turn) co_return reject_handshake(session, session.tenant, kTooManyLogins);
   services_.audit.attempted_login(*session.tenant, {session.principal.name, session.client_host, "SSL"});

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "server/tenancy/tenant/shared_trust.h"
+
 namespace muir::server {
 
 ConfigResult<std::shared_ptr<const TenantSet>> make_tenants(const ProxySettings& settings, const TenantSet* before) {
@@ -15,7 +17,10 @@ ConfigResult<std::shared_ptr<const TenantSet>> make_tenants(const ProxySettings&
   auto set = std::make_shared<const TenantSet>(before != nullptr ? before->with(changed) : TenantSet(changed));
   for (const auto& [name, tenant] : changed) {
     if (tenant == nullptr) continue;
-    const auto checked = set->check_addresses(tenant->settings());
+    auto checked = set->check_addresses(tenant->settings());
+    // A start cannot tell which pairs are new, so it only rejects their clients.
+    if (const auto former = before != nullptr ? before->find(name) : nullptr; checked && before != nullptr)
+      checked = check_trust_is_own(*set, former ? &former->settings() : nullptr, tenant->settings(), *settings.config);
     if (!checked) return invalid_config(fmt::format("Tenant {}: {}", name, checked.error().message));
   }
   return set;

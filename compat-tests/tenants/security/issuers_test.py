@@ -23,7 +23,7 @@ from harness.security.issuer import Issuer
 from harness.security.raw_login import NETWORK_EXCEPTION, SASL_AUTHENTICATION_FAILED, handshake, log_in, token_error
 from harness.security.sasl_broker import PLAIN_MODULE
 from harness.tenants.described_client import DescribedClient
-from tenants.security.secured_servers import Keys, KeyServer, Party, Peer, SecuredBroker, SecuredProxy, tls_of
+from tenants.security.secured_servers import SHARING, Keys, KeyServer, Party, Peer, SecuredBroker, SecuredProxy, tls_of
 
 PREFIX = "sasl.oauthbearer."
 
@@ -55,7 +55,7 @@ class InProxy(unittest.TestCase):
 
     def oauth(self, url: str, **more: str) -> Keys:
         keys = {"jwks.endpoint.url": url, "expected.issuer": Issuer.URL, "expected.audience": Issuer.AUDIENCE}
-        return {PREFIX + key.replace("_", "."): value for key, value in (keys | more).items()}
+        return {PREFIX + key.replace("_", "."): value for key, value in (keys | more).items()} | SHARING
 
     def error(self, tenant: str, token: str) -> int:
         with peer_of(self.server, tenant) as peer:

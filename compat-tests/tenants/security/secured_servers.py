@@ -28,6 +28,8 @@ LISTENERS = {**TENANT_LISTENERS, "STAFF": "SSL", "STAFFLOGIN": "SASL_SSL"}
 
 Keys = dict[str, str]
 
+SHARING = {"principals": "Tenant:*"}  # The tenant may have the issuer or the CA of another one.
+
 
 class KeyServer(http.server.ThreadingHTTPServer):
     """Serves the files of a folder.  Below /hang/ it responds after `release` is set, and below /moved/ it redirects."""

@@ -16,7 +16,17 @@ from harness.polling import eventually
 from harness.schema_client import call_once, request_frame
 from harness.security.certificate_maker import CertificateMaker
 from harness.security.raw_login import SASL_AUTHENTICATION_FAILED, authenticate, handshake, log_in, plain
-from tenants.security.secured_servers import FEW_CONNECTIONS, SECONDS_MAX, KeyServer, Party, Peer, SecuredBroker, SecuredProxy, tls_of
+from tenants.security.secured_servers import (
+    FEW_CONNECTIONS,
+    SECONDS_MAX,
+    SHARING,
+    KeyServer,
+    Party,
+    Peer,
+    SecuredBroker,
+    SecuredProxy,
+    tls_of,
+)
 
 NETWORK_EXCEPTION = 13
 WRONG_PASSWORD = (SASL_AUTHENTICATION_FAILED, "Authentication failed: Invalid username or password")
@@ -108,7 +118,7 @@ class InProxy(unittest.TestCase):
 
     def test_client_auth_and_mapping_rules_apply(self) -> None:
         self.assertIsNone(self.connect("OWN", None).cluster_id())
-        self.server.create("mapped", self.acme.trust() | {"ssl.client.auth": "requested", "super.users": "User:ALICE",
+        self.server.create("mapped", SHARING | self.acme.trust() | {"ssl.client.auth": "requested", "super.users": "User:ALICE",
                                                           "ssl.principal.mapping.rules": "RULE:^CN=(.*)$/$1/U"})
         self.assertIsNone(self.connect("MUTUAL", "mapped").cluster_id())
         described = call_once(self.by_certificate("mapped", self.acme), "Metadata", 4, topics=[{"name": "missing"}],
@@ -123,7 +133,7 @@ class InProxy(unittest.TestCase):
     def test_a_session_is_resumed_only_with_its_authorities(self) -> None:
         for version in VERSIONS:
             name, tls = f"resumed{version.value}", tls_of(self.acme.alice, version)
-            self.server.create(name, self.acme.trust())
+            self.server.create(name, SHARING | self.acme.trust())
             first = self.connect("MUTUAL", name, tls)
             self.assertIsNotNone(first.cluster_id())
             session = first.socket.session
@@ -141,7 +151,7 @@ class InProxy(unittest.TestCase):
                 self.assertIsNone(self.connect("MUTUAL", name, tls, session=sessions.pop()).cluster_id())
 
     def test_a_change_closes_only_the_connections_that_depend_on_it(self) -> None:
-        self.server.create("changing", self.acme.trust() | self.acme.oauth("counted"))
+        self.server.create("changing", SHARING | self.acme.trust() | self.acme.oauth("counted"))
         peers = [self.by_certificate("changing", self.acme), self.by_token("changing", self.acme)]
         self.server.alter("changing", {"max.topics": "5"})
         self.assertIsNotNone(self.by_token("changing", self.acme).cluster_id())
@@ -153,7 +163,7 @@ class InProxy(unittest.TestCase):
         self.assert_shows(self.connect("LOGIN", "changing"), self.zenith)
 
     def test_connections_do_not_follow_a_host_name_or_a_tenant_name(self) -> None:
-        keys = self.acme.trust() | self.acme.oauth()
+        keys = SHARING | self.acme.trust() | self.acme.oauth()
         self.server.create("first", keys)
         for change in (lambda: self.server.delete("first") or self.server.create("first", keys),
                        lambda: self.server.alter("first", {"server.names": "old.test"})
@@ -173,7 +183,7 @@ class InProxy(unittest.TestCase):
             self.assertEqual(peer.cluster_id() is not None, party is self.acme)
 
     def test_a_token_needs_the_expected_claims(self) -> None:
-        self.server.create("claims", self.acme.oauth() | {"sasl.oauthbearer.expected.claim": "org=a",
+        self.server.create("claims", SHARING | self.acme.oauth() | {"sasl.oauthbearer.expected.claim": "org=a",
                                                           "sasl.oauthbearer.sub.claim.name": "email"})
         cases: list[tuple[dict[str, Any], bool]] = [
             ({}, True), ({"org": ["b", "a"]}, True), ({"org": "b"}, False), ({"org": None}, False),
@@ -184,7 +194,7 @@ class InProxy(unittest.TestCase):
 
     def test_a_redirect_or_a_large_key_set_is_rejected(self) -> None:
         for kind in ("moved", "large"):
-            self.server.create(kind, self.acme.oauth(kind))
+            self.server.create(kind, SHARING | self.acme.oauth(kind))
             self.assertIsNone(self.by_token(kind, self.acme).cluster_id())
             self.assertIn(f"/{kind}/acme", self.keys.paths)
         self.assertNotIn("/target/acme", self.keys.paths)
@@ -250,8 +260,8 @@ class InBroker(InProxy):
         self.addCleanup(self.keys.release.set)
         names, message = [f"hanging{number}" for number in range(16)], self.acme.bearer()
         for name in names:
-            self.server.create(name, self.acme.oauth("hang"))
-        self.server.create("prompt", self.acme.oauth())
+            self.server.create(name, SHARING | self.acme.oauth("hang"))
+        self.server.create("prompt", SHARING | self.acme.oauth())
         waiting = [self.connect("LOGIN", name) for name in names]
         for peer in waiting:
             handshake(peer, "OAUTHBEARER")
@@ -263,7 +273,7 @@ class InBroker(InProxy):
         self.assertEqual(select.select([peer.socket for peer in waiting], [], [], 0)[0], [])
 
     def test_only_successful_logins_are_billed(self) -> None:
-        self.server.create("billed", self.acme.trust())
+        self.server.create("billed", SHARING | self.acme.trust())
         self.assertEqual(log_in(self.connect("LOGIN", "billed"), "PLAIN", "alice", "wrong")[:2], WRONG_PASSWORD)
         self.assertIsNone(self.by_certificate("billed", self.zenith).cluster_id())
         self.server.create("reported", {})

@@ -9,6 +9,7 @@
 #include "server/broker/tenants/recommended_settings.h"
 #include "server/broker/tenants/tenant_deletion.h"
 #include "server/config/files/config_text.h"
+#include "server/config/name_flaws.h"
 #include "server/config/topics/topic_config.h"
 #include "server/metadata/image/record_frame.h"
 #include "server/metadata/links/deletion_calls.h"
@@ -18,6 +19,7 @@
 #include "server/tenancy/tenant/encryption_check.h"
 #include "server/tenancy/tenant/key_statuses.h"
 #include "server/tenancy/tenant/owned_topics.h"
+#include "server/tenancy/tenant/shared_trust.h"
 #include "server/tenancy/tenant/tenant_certificates.h"
 #include "server/tenancy/tenant/tenant_security.h"
 
@@ -82,6 +84,16 @@ ConfigResult<> check_deletion(const TenantSettings& wanted, const std::string& p
 
 ConfigResult<> check_among_others(const TenantSettings& settings, const TenantTable& table) {
   return table.last_set() ? table.last_set()->check_addresses(settings) : ConfigResult<>();
+}
+
+ConfigResult<> check_changed_principals(const ConfigMap& before, const ConfigMap& after) {
+  for (const std::string_view key : {"super.users", "principals"}) {
+    const auto old = before.find(key), wanted = after.find(key);
+    if (wanted == after.end() || (old != before.end() && old->second == wanted->second)) continue;
+    if (const auto why = flaw_of_principals(wanted->second); !why.empty())
+      return invalid_value(key, wanted->second, fmt::format("It would never match: {}", why));
+  }
+  return {};
 }
 
 ConfigResult<> check_changed_security(const TenantChange& change, const TenantSettings& settings) {
@@ -221,6 +233,10 @@ ConfigResult<TenantRecords> decide_tenant_change(const TenantChange& change, con
   if (checked && !is_deleted) checked = check_default_replicas(change, entry, *settings, cluster);
   if (checked && !is_deleted) checked = check_among_others(*settings, table);
   if (checked && is_request) checked = check_changed_security(change, *settings);
+  if (checked && is_request) checked = check_changed_principals(before, *after);
+  const TenantSettings* const former = entry != nullptr && entry->tenant ? &entry->tenant->settings() : nullptr;
+  if (checked && is_request && table.last_set())
+    checked = check_trust_is_own(*table.last_set(), former, *settings, broker);
   if (checked && is_request) checked = check_revocations_stay(before, *after);
   if (checked && entry == nullptr) checked = check_new(*settings, cluster, broker);
   // Users of a former tenant of this name must not get into the new one.
@@ -249,7 +265,8 @@ ConfigResult<std::vector<TenantChange>> configured_tenants(const BrokerConfig& b
     change.settings.insert(keys.begin(), keys.end());
     auto all = changed_settings(change, {{"secret", "only for this check"}});
     const auto settings = all ? TenantSettings::parse(name, *all) : all.error();
-    const auto checked = settings ? check_against_broker(*settings, broker) : settings.error();
+    auto checked = settings ? check_against_broker(*settings, broker) : settings.error();
+    if (checked) checked = check_changed_principals({}, *all);
     if (!checked) return invalid_config(fmt::format("muir.tenant.{}.*: {}", name, checked.error().message));
   }
   return changes;

@@ -37,7 +37,8 @@ void show_findings(const json::value& result, Report& report) {
     report.add_table(*tiered, {{"TIERED-TOPIC", "name"},
                                {"LOCAL", "local_bytes", bytes_text},
                                {"REMOTE", "remote_bytes", bytes_text},
-                               {"UPLOAD-LAG", "upload_lag_bytes", bytes_text}});
+                               {"UPLOAD-LAG", "upload_lag_bytes", bytes_text},
+                               {"LAG-SECONDS", "upload_lag_seconds"}});
   }
   const json::array& findings = result.at("findings").as_array();
   for (const json::value& finding : findings) {

@@ -18,6 +18,7 @@
 #include "server/client/balancer/cluster_state.h"
 #include "server/client/doctor/client_file.h"
 #include "server/client/doctor/rules.h"
+#include "server/client/doctor/shared_tenants.h"
 #include "server/client/links/link_client.h"
 #include "server/client/tiering/tiered_usage.h"
 #include "server/config/tenant_resource.h"
@@ -48,10 +49,7 @@ std::map<balancer::BrokerId, std::int64_t> read_clock_errors(ClusterConnection& 
   for (const auto& [id, address] : state.layout.brokers) {
     const auto response = cluster.call<wire::DescribeClusterResponse>(address, request, 0);
     if (!response) continue;
-    const std::string_view text = as_text(response->unknown_tagged_fields.find(kBrokerClockTag).value_or(ByteView()));
-    std::int64_t time_ms = 0;
-    if (std::from_chars(text.begin(), text.end(), time_ms).ec == std::errc())
-      all.push_back(errors[id] = time_ms / 1000 - std::time(nullptr));
+    if (const auto time_ms = clock_in(*response)) all.push_back(errors[id] = *time_ms / 1000 - std::time(nullptr));
   }
   std::ranges::sort(all);
   const auto is_nearer = [](std::int64_t one, std::int64_t other) { return std::abs(one) < std::abs(other); };
@@ -111,6 +109,7 @@ class Examination {
       auto& values = subjects_.back().settings.values;
       if (is_muir && !values.empty()) values.emplace("muir.undelete.retention.ms", "0");
     }
+    if (has_tenants_) add_shared_trust(cluster);
     for (const auto& [name, topic] : state_.layout.topics)
       if (auto added = add_topic(cluster, name, topic); !added) return added;
     add_tiers(cluster);
@@ -194,6 +193,13 @@ class Examination {
                              .has_unenforced_acls = selection == kOpenTenants && text != "0"});
       }
     }
+    has_tenants_ = true;
+  }
+
+  void add_shared_trust(ClusterConnection& cluster) {
+    const auto found = find_shared_trust(cluster, state_.layout, facts_.broker);
+    if (!found) return errors_.push_back(found.error());
+    subjects_.insert(subjects_.end(), found->begin(), found->end());
   }
 
   void add_links(ClusterConnection& cluster) {
@@ -287,6 +293,7 @@ class Examination {
 
   balancer::ClusterState state_;
   ClusterFacts facts_;
+  bool has_tenants_ = false;  // The broker describes them to this client.
   json::array tiered_topics_;
   json::array troubles_;
   std::vector<Subject> subjects_;

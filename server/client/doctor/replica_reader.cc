@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "server/client/records/fetched_records.h"
+#include "server/metadata/state/internal_topics.h"
 #include "wire/schema/fetch_request.h"
 #include "wire/schema/fetch_response.h"
 #include "wire/schema/list_offsets_request.h"
@@ -25,6 +26,7 @@ OperationResult<operations::Received<wire::FetchResponse>> fetch_committed(opera
   constexpr std::int16_t kLastVersionWithNames = 12;
   wire::FetchRequest request;
   request.isolation_level = 1;
+  if (key.first == kTenantsTopic.name) request.unknown_tagged_fields.add(kVerifyingFetchTag, {});
   auto& topic = request.topics.emplace_back();
   topic.topic = key.first;
   topic.partitions.push_back({.partition = key.second, .fetch_offset = offset, .partition_max_bytes = bytes_max});

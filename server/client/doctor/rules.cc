@@ -8,6 +8,8 @@
 #include <fmt/ranges.h>
 
 #include "server/config/files/config_text.h"
+#include "server/config/name_flaws.h"
+#include "server/config/tenant_trust.h"
 #include "wire/base/java_integer.h"
 
 namespace muir::server::doctor {
@@ -82,6 +84,12 @@ Evidence open_without_authorizer(Of broker, In) {
   return when(settings.text("authorizer.class.name").empty() &&
                   std::ranges::any_of(split_list(settings.text("listeners")), is_open),
               "authorizer.class.name is not set");
+}
+
+Evidence mistyped_super_users(Of broker, In) {
+  const auto found = broker.settings.values.find("super.users");
+  const std::string_view why = found == broker.settings.values.end() ? "" : flaw_of_principals(found->second);
+  return when(!why.empty(), fmt::format("super.users: {}", why));
 }
 
 Evidence forgotten_throttle(Of broker, In cluster) {
@@ -166,7 +174,7 @@ constexpr Rule kClusterRules[] = {
     {"not-in-store", advice,
      [](Of, In c) { return when(!c.lost_by_restore.empty(), fmt::to_string(fmt::join(c.lost_by_restore, "; "))); },
      "A restore from the tiered store would not bring these back.",
-     "See docs/reference/state.md. Users, tenants and compacted topics need muir.tiered.secrets.key.file."},
+     "docs/reference/state.md says what each kind needs: remote.storage.enable, or muir.tiered.secrets.key.file."},
     {"not-on-standby", advice,
      [](Of, In c) { return when(!c.lost_by_failover.empty(), fmt::to_string(fmt::join(c.lost_by_failover, "; "))); },
      "The standby does not copy these, so a failover would lose them.",
@@ -213,6 +221,9 @@ constexpr Rule kBrokerRules[] = {
     {"no-authorizer", warning, open_without_authorizer,
      "The broker listens on the network, and every client that can connect may read, write and delete everything.",
      "Set authorizer.class.name, super.users and ACLs, as docs/secure/security.md describes."},
+    {"mistyped-super-users", warning, mistyped_super_users,
+     "This entry matches no client, so its users are not super users.",
+     "Write principals such as User:admin;User:backup."},
     {"open-resources", warning,
      [](Of s, In) { return equals(s, "allow.everyone.if.no.acl.found", "true"); },
      "Every resource without an ACL is open to all users, and deleting the last ACL of one opens it.",
@@ -359,6 +370,10 @@ const Rule kTenantRules[] = {
      [](Of s, In) { return when(!s.problem.empty(), s.problem); },
      "The brokers cannot serve the clients of the tenant.",
      "Restore its encryption key, or correct the setting with muir tenant alter."},
+    {"shared-trust", error,
+     [](Of s, In) { return when(!s.shared_trust.empty(), s.shared_trust); },
+     "Nothing tells the clients of these tenants apart. Muir 0.3.0 lets them use both, and later releases reject them.",
+     kSharedTrustRemedy},
     {"unenforced-acls", warning,
      [](Of s, In) { return when(s.has_unenforced_acls, "it has ACLs, but no super.users"); },
      "Every client of the tenant has full access to it, whatever its ACLs say.",

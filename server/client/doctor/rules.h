@@ -58,6 +58,7 @@ struct Subject {
   std::int64_t single_rack_partitions = 0;  // They have several replicas, all in one rack.
   std::int64_t upload_lag_segments = 0;     // The largest of its partitions.
   std::string problem = {};
+  std::string shared_trust = {};  // What a tenant shares with which other one.
   bool is_unlimited = false;
   bool is_open = false;  // It does not enforce ACLs, and no setting says so.
   bool has_unenforced_acls = false;

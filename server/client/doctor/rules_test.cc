@@ -112,6 +112,7 @@ TEST(DoctorRules, FindEachFaultOfABroker) {
                               {"default-single-replica", {set("default.replication.factor", "1")}},
                               {"no-controlled-shutdown", {set("controlled.shutdown.enable", "false")}},
                               {"no-authorizer", {set("listeners", "A://:9092")}},
+                              {"mistyped-super-users", {set("super.users", "User:a,User:b")}},
                               {"open-resources", {set("allow.everyone.if.no.acl.found", " TRUE")}},
                               {"forgotten-throttle", {set("follower.replication.throttled.rate", "1000")}},
                               {"short-offsets-retention", {set("offsets.retention.minutes", "1439")}},
@@ -157,6 +158,7 @@ TEST(DoctorRules, FindEachFaultOfAClient) {
 
 TEST(DoctorRules, FindEachFaultOfATenant) {
   expect_rules(Kind::tenant, {{"tenant-problem", {set(&Subject::problem, "the key is missing")}},
+                              {"shared-trust", {set(&Subject::shared_trust, "the same CA as zenith")}},
                               {"unenforced-acls", {set(&Subject::has_unenforced_acls, true)}},
                               {"open-tenant", {set(&Subject::is_open, true)}},
                               {"unlimited-tenant", {set(&Subject::is_unlimited, true)}}});

@@ -13,6 +13,7 @@
 #include "auth/tls/stores/trusted_pem.h"
 #include "auth/tls/tls_credentials.h"
 #include "server/config/files/config_text.h"
+#include "server/config/tenant_trust.h"
 #include "server/tenancy/tenant/tenant_certificates.h"
 
 namespace muir::server {
@@ -88,6 +89,11 @@ struct TenantSecurity::LazyCredentials {
   TenantCertificates certificates;
 };
 
+struct TenantSecurity::LazyTrust {
+  std::once_flag reading;
+  std::optional<TenantTrust> read;
+};
+
 bool TenantSecurity::has_key(std::string_view key) {
   return key == kNetworksKey || key.starts_with("ssl.") || key.starts_with("sasl.");
 }
@@ -102,6 +108,7 @@ ConfigResult<TenantSecurity> TenantSecurity::parse(const ConfigMap& keys) {
       return invalid_config(fmt::format("The setting {} of a tenant needs {}", key, needed));
   TenantSecurity security;
   security.keys_ = keys;
+  security.trust_ = std::make_shared<LazyTrust>();
   for (const std::string& text : split_list(security.value(kNetworksKey))) {
     const auto network = IpNetwork::parse(text);
     if (!network) return invalid_value(kNetworksKey, text, "Expected an IP address, or a network such as 192.0.2.0/24");
@@ -186,6 +193,11 @@ const TenantCertificates& TenantSecurity::certificates() const {
   };
   std::call_once(credentials_->reading, read);
   return credentials_->certificates;
+}
+
+const TenantTrust& TenantSecurity::trust() const {
+  std::call_once(trust_->reading, [this] { trust_->read.emplace(keys_); });
+  return *trust_->read;
 }
 
 bool TenantSecurity::revokes(std::string_view certificates) const {

@@ -17,6 +17,7 @@ class TlsCredentials;
 namespace muir::server {
 
 struct TenantCertificates;
+class TenantTrust;
 
 // The certificates, the OAuth issuer and the networks of one tenant (docs/features/tenant-security.md).  Certificates
 // and the issuer's keys are loaded for the first client, so keep the object while its keys stay the same.
@@ -48,6 +49,9 @@ struct TenantSecurity {
   // Also needs has_credentials().  The first call takes about 1 ms for each certificate.
   const TenantCertificates& certificates() const;
 
+  // The first call takes as long.
+  const TenantTrust& trust() const;
+
   // Returns whether the setting ssl.crl revokes one of these certificates (auth::CertificateIds).  The first call may
   // load the credentials.  If they cannot be loaded, every certificate counts as revoked.
   bool revokes(std::string_view certificates) const;
@@ -63,6 +67,7 @@ struct TenantSecurity {
 
  private:
   struct LazyCredentials;
+  struct LazyTrust;
 
   std::string_view value(std::string_view key) const;
   ConfigResult<> read_issuer();
@@ -71,6 +76,7 @@ struct TenantSecurity {
   ConfigMap keys_;
   std::vector<IpNetwork> networks_;  // Empty: all.
   std::shared_ptr<LazyCredentials> credentials_;
+  std::shared_ptr<LazyTrust> trust_;
   std::shared_ptr<const SaslListenerConfig::OAuth> issuer_;
   std::string authorities_digest_;
   std::string issuer_digest_;
