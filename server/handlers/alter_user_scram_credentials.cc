@@ -19,6 +19,8 @@ using wire::ErrorCode;
 using Request = wire::AlterUserScramCredentialsRequest;
 using Response = wire::AlterUserScramCredentialsResponse;
 
+constexpr std::chrono::milliseconds kDecisionTimeMax{30'000}, kSendingTimeMax{500};
+
 Response refuse(RequestContext& ctx, const Request& request, const ApiError& error) {
   std::set<std::string_view> users;
   for (const auto& deletion : request.deletions) users.insert(deletion.name);
@@ -52,6 +54,14 @@ void follow_own_change(RequestContext& ctx, const Request& request) {
   }
 }
 
+// Keeps the connection of a client that deletes itself until it has the response.
+void keep_for_response(RequestContext& ctx, const Request& request, std::chrono::milliseconds time) {
+  ClientProof* const proof = ctx.session().proof.get();
+  if (proof == nullptr || !proof->password) return;
+  const auto is_own = [proof](const auto& one) { return one.name == proof->password->user; };
+  if (std::ranges::any_of(request.deletions, is_own)) proof->kept_until = ctx.services().clock.now() + time;
+}
+
 // A delegation token outlives the password of its owner, and must not bring it back.
 bool sets_own_password_by_token(RequestContext& ctx, const Request& request) {
   const Session& session = ctx.session();
@@ -72,7 +82,9 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
         ctx, request,
         {ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "A delegation token cannot set the password of its owner."});
   follow_own_change(ctx, request);
+  keep_for_response(ctx, request, kDecisionTimeMax);
   auto response = co_await forward(ctx, request);
+  keep_for_response(ctx, request, kSendingTimeMax);
   if (!response) co_return refuse(ctx, request, ApiError(to_wire(response.error())));
   co_return std::move(*response);
 }

@@ -13,6 +13,7 @@
 #include "server/runtime/listener_shard.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
+#include "server/tenancy/tenant/listener_marks.h"
 #include "server/tenancy/tenant/tenant_cache.h"
 #include "server/tenancy/tenant/tenant_session.h"
 #include "server/transport/errc.h"
@@ -54,16 +55,18 @@ bool is_same_issuer(const SaslListenerConfig& a, const SaslListenerConfig& b) {
 }
 
 // A connection keeps the SASL settings that it has begun with.
-std::string_view lost_login(const SaslListenerConfig& now, const Session& session) {
+std::string_view lost_login(const SaslListenerConfig& now, const Session& session, bool ends_with_credential) {
   const SaslListenerConfig& before = session.sasl->config();
   if (&before == &now || !session.is_authenticated) return {};
   const std::string& mechanism = session.sasl->mechanism();
-  if (now.find(mechanism) == nullptr) return "the SASL mechanism was removed";
+  if (ends_with_credential && now.find(mechanism) == nullptr) return "the SASL mechanism was removed";
   if (session.tenancy != nullptr && session.tenancy->is_own_user) return {};
-  if (mechanism == "OAUTHBEARER" && !is_same_issuer(before, now)) return "the token issuer was replaced";
+  if (ends_with_credential && mechanism == "OAUTHBEARER" && !is_same_issuer(before, now))
+    return "the token issuer was replaced";
   const auto was = before.plain_users.find(session.principal.name), is = now.plain_users.find(session.principal.name);
   if (mechanism != "PLAIN" || was == before.plain_users.end()) return {};
-  return is != now.plain_users.end() && is->second == was->second ? std::string_view() : kPasswordRemoved;
+  if (is == now.plain_users.end()) return kUserDeleted;
+  return ends_with_credential && is->second != was->second ? kPasswordRemoved : std::string_view();
 }
 
 }  // namespace
@@ -71,9 +74,8 @@ std::string_view lost_login(const SaslListenerConfig& now, const Session& sessio
 AccessWatch::AccessWatch(Services& services, boost::intrusive::list<Connection>& open)
     : services_(services), open_(open), closes_on_removal_(closes_on_removal(services)) {}
 
-void AccessWatch::opened(const Session& session) {
-  const bool may_end = closes_on_removal_ || services_.tenants != nullptr || speaks_tls(session.security_protocol);
-  if (may_end && !is_armed()) Shard::current()->timers().arm(*this, services_.clock.now() + kInterval);
+void AccessWatch::opened() {
+  if (!is_armed()) Shard::current()->timers().arm(*this, services_.clock.now() + kInterval);
 }
 
 void AccessWatch::closed() {
@@ -90,6 +92,8 @@ void AccessWatch::set_sasl_listeners(SaslListeners listeners) {
 
 void AccessWatch::check(Connection& connection) const {
   const Session& session = connection.session();
+  if (session.tenancy == nullptr && is_unserved(*services_.metadata.image(), services_.config, session.listener_name))
+    end_access(connection, kUnservedListener);
   end_access(connection, lost_at_listener(session));
   // Before its login a client is checked with each request, and then learns why it is rejected.
   if (session.is_authenticated) end_access(connection, lost_at_tenant(session, 0));
@@ -101,32 +105,54 @@ bool AccessWatch::follow_listeners() {
 }
 
 bool AccessWatch::follow_cluster() {
-  if (!closes_on_removal_ && services_.tenants == nullptr) return false;
   const auto before = std::exchange(cluster_, services_.metadata.image());
-  return !before || before->scram.all() != cluster_->scram.all() ||
+  if (before == cluster_) return false;
+  auto unserved = unserved_listeners(*cluster_, services_.config);
+  const bool has_other_unserved = unserved != unserved_;
+  unserved_ = std::move(unserved);
+  return !before || has_other_unserved || before->scram.all() != cluster_->scram.all() ||
          before->delegation_tokens != cluster_->delegation_tokens;
 }
 
+void AccessWatch::end_unless_kept(Connection& connection, std::string_view why) {
+  const ClientProof* const proof = connection.session().proof.get();
+  if (!why.empty() && proof != nullptr && services_.clock.now() < proof->kept_until) {
+    has_kept_ = true;
+  } else {
+    end_access(connection, why);
+  }
+}
+
 void AccessWatch::fired() {
+  const bool had_kept = std::exchange(has_kept_, false);
   const bool has_new_listeners = follow_listeners(), has_new_users = follow_cluster();
   const TenantSet* const tenants = tenants_of_shard(services_);
   const std::uint64_t seen = std::exchange(tenants_version_, tenants != nullptr ? tenants->logins_version() : 0);
-  if (has_new_listeners || has_new_users)
-    for (Connection& connection : open_) end_access(connection, lost_at_listener(connection.session()));
-  if (seen != tenants_version_)
-    for (Connection& connection : open_) end_access(connection, lost_at_tenant(connection.session(), seen));
+  if (had_kept || has_new_listeners || has_new_users) {
+    for (Connection& connection : open_) {
+      const Session& session = connection.session();
+      end_unless_kept(connection,
+                      unserved_.contains(session.listener_name) ? kUnservedListener : lost_at_listener(session));
+    }
+  }
+  if (had_kept || seen != tenants_version_)
+    for (Connection& connection : open_)
+      end_unless_kept(connection, lost_at_tenant(connection.session(), had_kept ? 0 : seen));
   Shard::current()->timers().arm(*this, services_.clock.now() + kInterval);
 }
 
+// The connections to a controller stay, because a node without one could not learn that a mistake has been corrected.
+// A deleted user's first change closes its own.
 std::string_view AccessWatch::lost_at_listener(const Session& session) const {
   const bool depends = ends_with_credentials(session, closes_on_removal_);
   std::string_view why;
   if (session.proof != nullptr && !session.proof->certificates.empty())
     why = lost_certificate(services_.get<CurrentTls>().get()->trust_of(session.listener_name), session, depends);
-  if (!why.empty() || !depends) return why;
+  if (!why.empty() || session.is_controller_listener) return why;
   const auto sasl = session.sasl != nullptr ? sasl_.find(session.listener_name) : sasl_.end();
-  if (sasl != sasl_.end() && sasl->second != nullptr) why = lost_login(*sasl->second, session);
-  return why.empty() ? removed_from_cluster(*services_.metadata.image(), session) : why;
+  if (sasl != sasl_.end() && sasl->second != nullptr) why = lost_login(*sasl->second, session, depends);
+  if (!why.empty() || !(depends || session.is_authenticated)) return why;
+  return removed_from_cluster(*services_.metadata.image(), session, closes_on_removal_);
 }
 
 std::string_view AccessWatch::lost_at_tenant(const Session& session, std::uint64_t unchanged_until) const {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -29,7 +30,7 @@ class AccessWatch final : private Timer {
   AccessWatch(Services& services, boost::intrusive::list<Connection>& open);
 
   // Call these after a connection was added to `open`, and after one was removed.
-  void opened(const Session& session);
+  void opened();
   void closed();
 
   // Closes the connection if it has lost its access.  For one that earlier checks may have missed: it has just finished
@@ -42,6 +43,7 @@ class AccessWatch final : private Timer {
   void fired() override;
   bool follow_listeners();
   bool follow_cluster();
+  void end_unless_kept(Connection& connection, std::string_view why);
   std::string_view lost_at_listener(const Session& session) const;
   std::string_view lost_at_tenant(const Session& session, std::uint64_t unchanged_until) const;
 
@@ -50,7 +52,9 @@ class AccessWatch final : private Timer {
   const bool closes_on_removal_;
   SaslListeners sasl_;  // Empty until the settings change.
   bool has_new_sasl_ = false;
+  bool has_kept_ = false;  // A connection has lost its access, and is closed at a later look.
   // What the last look has seen:
+  std::set<std::string> unserved_;  // The result of unserved_listeners().
   std::shared_ptr<const ListenerTls> tls_;
   std::shared_ptr<const MetadataImage> cluster_;
   std::uint64_t tenants_version_ = 0;

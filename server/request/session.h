@@ -68,6 +68,8 @@ struct Session {
   Instant muted_until{};                     // No request is read before this time, after a quota was exceeded.
   // Set when the connection ends while a request still waits, and by a request whose response is the last one.
   bool is_closed = false;
+  // Limits the records that the next response has in memory, because the client may not read it at once.
+  std::int32_t held_records_bytes_max = INT32_MAX;
   ShardAffinity affinity;
 };
 

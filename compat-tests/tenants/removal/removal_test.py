@@ -298,7 +298,7 @@ class Removal(unittest.TestCase):
             revoke(self.revoking())
             eventually("no trouble", lambda: count_troubles() == 0)
 
-    def test_the_clusters_users_and_tokens_end_only_with_the_setting_or_a_tenant(self) -> None:
+    def test_the_clusters_tokens_end_only_with_the_setting_or_a_tenant(self) -> None:
         site = self.site
         site.create("listing", {"principals": "User:carol"})
         for user in ("carol", "dave"):
@@ -327,10 +327,36 @@ class Removal(unittest.TestCase):
         with contextlib.suppress(OSError):
             eventually("her broker has learned of the deletion", lambda: not knows_carol())
             self.assertIsNone(try_call(carol[1], "AlterUserScramCredentials", 0, upsertions=[scram_user("carol", "back-again")]))
-        self.await_end(carol[1], of_tenant, by_token[0][1], by_token[1][1])
-        self.assert_served(carol[0], *dave, by_token[0][0], by_token[1][0], *by_token[2])
+        self.await_end(*carol, of_tenant, by_token[0][1], by_token[1][1])
+        self.assert_served(*dave, by_token[0][0], by_token[1][0], *by_token[2])
 
-    def test_a_removed_authority_or_plain_user_ends_only_with_the_setting_or_a_tenant(self) -> None:
+    def test_without_the_setting_a_deletion_ends_connections_and_a_new_password_does_not(self) -> None:
+        site = self.site
+        for user in ("erin", "frank", "grace"):
+            site.api.must("PUT", f"users/{user}", {"password": PASSWORD})
+        erin, frank, grace = (site.by_password("first", None, user) for user in ("erin", "frank", "grace"))
+        token = raw_tokens.create(grace)
+        site.api.must("PUT", "users/erin", {"password": "second-secret"})
+        site.api.must("DELETE", "users/frank")
+        site.api.must("PUT", "users/frank", {"password": "second-secret"})
+        self.await_end(frank)
+        self.assertFalse(errors_in(call_once(erin, "AlterUserScramCredentials", 0, upsertions=[scram_user("erin", "third-secret")])))
+        self.assert_served(erin, site.by_password("first", None, "frank", password="second-secret"))
+
+        def as_staff(user: str) -> list[str]:
+            options = site.as_user("staff", user, password="second-secret" if user == "erin" else PASSWORD)
+            file = pathlib.Path(options[-1])
+            file.write_text(file.read_text().replace("SASL_SSL", "SASL_PLAINTEXT"))
+            return ["-b", site.addresses["first"]["STAFFLOGIN"], *options[2:]]
+
+        self.assertIn(token.id, try_muir("user", "delete", "grace", *as_staff("erin")).stderr)
+        self.await_end(grace)
+        site.api.must("PUT", "users/grace", {"password": PASSWORD})
+        must_muir("user", "delete", "grace", *as_staff("grace"))
+        self.assertIsNone(site.by_password("first", None, token.id, password=base64.b64encode(token.hmac).decode(),
+                                           extensions=",tokenauth=true").cluster_id())
+
+    def test_a_removed_plain_user_ends_and_an_authority_only_with_the_setting_or_a_tenant(self) -> None:
         site = self.site
         site.create("trusting", {"principals": "User:CN=lookalike"})
         self.addCleanup(eventually, "the old trust store", lambda: all(site.connect(node, "STAFF", None, self.tls("lookalike")).cluster_id()

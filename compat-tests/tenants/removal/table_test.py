@@ -234,7 +234,7 @@ class Table(unittest.TestCase):
         site, node = self.site, row.way.node
         users = ["alice"] * (row.credential in (*PASSWORDS, NETWORK)) + ["bob"] * (row.way.spares_bob and row.credential != CERTIFICATE)
         if node != OWN:
-            site.create(row.tenant, self.settings.get(row.credential), node, users)
+            site.create(row.tenant, {"principals": "Tenant:*", **self.settings.get(row.credential, {})}, node, users)
         busy, quiet, fetching = (self.connect(row) for _ in range(3))
         self.assertTrue(busy.cluster_id() and quiet.cluster_id(), row)
         park_in_fetch(fetching)

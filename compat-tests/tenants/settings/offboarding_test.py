@@ -2,11 +2,13 @@
 # test compat/tenants/offboarding tier=deep seconds=400
 """Proxies delete the data of a tenant with state=deleted, and give the data of a name only to its owner."""
 
+import contextlib
 import os
 import re
 import signal
 import unittest
 
+from harness.broker_process import Broker
 from harness.exposition import scrape
 from harness.free_ports import free_ports
 from harness.freezing import freeze
@@ -188,6 +190,16 @@ class Offboarding(RulesCase):
         self.assertFalse(self.reads_orders(proxy))
         self.change(proxy, self.tenant(FIRST, {"acls.enable": "false"}))
         self.assertTrue(self.reads_orders(proxy))
+
+    def test_the_topic_of_the_owners_is_synced_unless_the_cluster_forbids_that(self) -> None:
+        for rules, value in ({}, "1"), ({"muir.topic.min.flush.messages": "1000"}, str(2**63 - 1)):
+            folder = self.folder / f"flush-{value}"
+            keys: Settings = {"muir.tenants.listeners": "PLAINTEXT", "muir.proxy.node.ids": 1}
+            with Broker(folder, "muir", rules) as broker, Proxy(folder / "proxy", broker.address, keys | self.tenant(FIRST)):
+                with contextlib.closing(Client(broker.address)) as operator:
+                    wanted = {"resource_type": 2, "resource_name": "__muir_proxy_tenants", "configuration_keys": ["flush.messages"]}
+                    described = operator.until(lambda one: not errors_in(one), "DescribeConfigs", resources=[wanted])
+                self.assertEqual(described.results[0].configs[0].value, value)
 
     def test_tenants_work_without_the_permission_for_the_topic(self) -> None:
         self.operator.must("CreateAcls", creations=[acl("__muir_proxy_tenants", "User:*", permission_type=DENY)])

@@ -12,10 +12,12 @@
 #include "server/metadata/state/internal_topics.h"
 #include "server/metadata/state/protections.h"
 #include "server/metadata/state/state_catalog.h"
+#include "server/replica/partitions/partition.h"
 #include "server/runtime/log.h"
 #include "server/runtime/log_rate_limiter.h"
 #include "server/tenancy/tenant/owned_topics.h"
 #include "storage/log/files/log_directory.h"
+#include "wire/base/task_group.h"
 
 namespace muir::server {
 namespace {
@@ -131,7 +133,27 @@ Result<std::int64_t> remove_unused_directories(storage::Disk& disk, const std::s
   return found;
 }
 
+Task<void> sync_one_log(HostedReplicas& replicas, PartitionKey key, bool& are_synced) {
+  const auto sync = [](Partition& partition) { return partition.flusher().sync_log(); };
+  const auto synced = co_await replicas.on_partition(key, sync);
+  if (!synced) note_failure("groups and transactional ids", synced.error().message());
+  are_synced &= synced.has_value();
+}
+
 }  // namespace
+
+Task<bool> sync_coordinators(HostedReplicas& replicas, MetadataImagePtr image, NodeId self) {
+  bool are_synced = true;
+  TaskGroup syncs;
+  for (const StoredTopic& name : kCoordinatorTopics) {
+    const TopicImage* const topic = image->topics.find(name.view());
+    for (PartitionId id{0}; topic != nullptr && topic->partition(id) != nullptr; ++id.value)
+      if (topic->partition(id)->leader == self)
+        syncs.spawn("sync", sync_one_log(replicas, {topic->id, id}, are_synced));
+  }
+  co_await syncs.close();
+  co_return are_synced;
+}
 
 Task<void> sweep_log_dirs(LogManager& logs, Pool& pool, std::string prefix, UsageFigures& figures) {
   figures.directories_left = figures.offline_dirs = 0;

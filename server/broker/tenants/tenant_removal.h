@@ -23,6 +23,10 @@ Task<bool> are_coordinators_settled(BrokerServices& broker);
 // none.  An open transaction is aborted first; a group is deleted when the sessions of its members have expired.
 Task<bool> sweep_coordinators(BrokerServices& broker, MetadataImagePtr image, std::string prefix);
 
+// Syncs the logs of the coordinators that `self` leads.  Returns whether all succeeded.  Without that, a power cut
+// would give the groups and transactional ids of a deleted tenant to the next one of its name.
+Task<bool> sync_coordinators(HostedReplicas& replicas, MetadataImagePtr image, NodeId self);
+
 // Removes the deleted and the stray partition directories with this prefix, without waiting for file.delete.delay.ms.
 // Sets `directories_left` and `offline_dirs` of `figures`.
 Task<void> sweep_log_dirs(LogManager& logs, Pool& pool, std::string prefix, UsageFigures& figures);

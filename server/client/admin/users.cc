@@ -7,10 +7,15 @@
 #include "auth/sasl/scram_credential.h"
 #include "server/client/admin/json_values.h"
 #include "server/config/files/config_text.h"
+#include "server/config/name_flaws.h"
 #include "wire/schema/alter_user_scram_credentials_request.h"
 #include "wire/schema/alter_user_scram_credentials_response.h"
+#include "wire/schema/describe_delegation_token_request.h"
+#include "wire/schema/describe_delegation_token_response.h"
 #include "wire/schema/describe_user_scram_credentials_request.h"
 #include "wire/schema/describe_user_scram_credentials_response.h"
+#include "wire/schema/expire_delegation_token_request.h"
+#include "wire/schema/expire_delegation_token_response.h"
 
 namespace muir::server::operations {
 namespace {
@@ -57,6 +62,23 @@ OperationResult<json::array> alter(ClusterConnection& cluster, const UserRequest
   return changed;
 }
 
+// Expires the delegation tokens of a user, and returns the ids of those that remain.  A cluster or a listener without
+// tokens rejects the first request.
+std::vector<std::string> expire_tokens(ClusterConnection& cluster, const std::string& user) {
+  wire::DescribeDelegationTokenRequest request;
+  request.owners.emplace().push_back({"User", user});
+  const auto described = cluster.call<wire::DescribeDelegationTokenResponse>(kAnyBroker, request);
+  std::vector<std::string> left;
+  if (!described) return left;
+  for (const auto& token : described->tokens) {
+    if (token.principal_name != user) continue;  // The user may only renew it.
+    const wire::ExpireDelegationTokenRequest expiry{.hmac = token.hmac, .expiry_time_period_ms = -1};
+    const auto expired = cluster.call<wire::ExpireDelegationTokenResponse>(kAnyBroker, expiry);
+    if (!expired || expired->error_code != ErrorCode::NONE) left.emplace_back(token.token_id);
+  }
+  return left;
+}
+
 }  // namespace
 
 JsonResult list_users(ClusterConnection& cluster) {
@@ -84,6 +106,8 @@ JsonResult set_user(ClusterConnection& cluster, const ScramUser& user, std::stri
                     std::int32_t iterations) {
   const auto mechanisms = mechanisms_of(user);
   if (!mechanisms) return mechanisms.error();
+  if (const auto why = flaw_of_user(user.name); !why.empty())
+    return invalid_argument(fmt::format("The user '{}' is not set: {}.", user.name, why));
   if (password.empty()) return invalid_argument("The password must not be empty.");
   if (iterations < auth::kScramIterationsMin || iterations > auth::kScramIterationsMax) {
     return invalid_argument(fmt::format("The iterations must be from {} to {}, not {}.", auth::kScramIterationsMin,
@@ -109,8 +133,15 @@ JsonResult delete_user(ClusterConnection& cluster, const ScramUser& user) {
   UserRequest request;
   for (const auth::ScramMechanism mechanism : *mechanisms)
     request.deletions.push_back({user.name, static_cast<std::int8_t>(mechanism)});
+  const bool may_have_tokens = user.mechanism.empty() && !cluster.is_about_tenant();
+  const auto tokens = may_have_tokens ? expire_tokens(cluster, user.name) : std::vector<std::string>();
   auto deleted = alter(cluster, request, &UserRequest::deletions, cluster.is_about_tenant());
   if (!deleted) return deleted.error();
+  if (!tokens.empty())
+    return refused(ErrorCode::DELEGATION_TOKEN_OWNER_MISMATCH, "",
+                   fmt::format("The user {} has no password any more, but can still authenticate with the delegation "
+                               "tokens {}. Only their owner and renewers can expire them. Remove the user's ACLs.",
+                               user.name, join(tokens, ", ")));
   if (deleted->empty())
     return refused(ErrorCode::RESOURCE_NOT_FOUND, "", fmt::format("The user {} has no such credential.", user.name));
   return json::object{{"name", json_text(user.name)}, {"mechanisms", std::move(*deleted)}};

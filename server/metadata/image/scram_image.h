@@ -35,8 +35,10 @@ struct ScramCredential {
   std::int32_t iterations = 0;
   // The user's other credential was set or removed later.  This one serves only its own mechanism, and not PLAIN.
   bool is_superseded = false;
+  // ScramImage::deletions() when the user was created.  It is not stored, and comparisons ignore it.
+  std::uint64_t earlier_deletions = 0;
 
-  bool operator==(const ScramCredential&) const = default;
+  bool operator==(const ScramCredential& other) const;
 };
 
 // All SCRAM credentials.
@@ -45,17 +47,26 @@ class ScramImage {
   const BucketMap<ScramKey, Cow<ScramCredential>>& all() const { return credentials_; }
   const ScramShapes& shapes() const { return shapes_; }
 
+  // Returns how many users have lost their last credential since this image was loaded from a snapshot.
+  std::uint64_t deletions() const { return deletions_; }
+  // Returns whether the user exists, and has not been created after deletions() exceeded `since`.
+  bool has_user(const std::string& user, std::uint64_t since = UINT64_MAX) const;
+
   Result<> apply(const wire::UserScramCredentialRecord& record, MetadataChanges& changes);
   // Fails with MetadataErrc::invalid_value if there is no such credential.
   Result<> apply(const wire::RemoveUserScramCredentialRecord& record, MetadataChanges& changes);
 
-  bool operator==(const ScramImage&) const = default;
+  bool operator==(const ScramImage& other) const {
+    return credentials_ == other.credentials_ && shapes_ == other.shapes_;
+  }
 
  private:
+  const ScramCredential* any_credential(const std::string& user) const;
   bool erase(const ScramKey& key);
 
   BucketMap<ScramKey, Cow<ScramCredential>> credentials_;
   ScramShapes shapes_;
+  std::uint64_t deletions_ = 0;
 };
 
 }  // namespace muir::server

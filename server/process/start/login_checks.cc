@@ -15,6 +15,10 @@ namespace {
 
 constexpr FeatureLevel kVerifiedClaimsLevel = 31;  // 4.4-IV0.
 
+bool lacks_authorizer_key(const BrokerConfig& config) {
+  return config.is_broker && !config.given().contains("authorizer.class.name");
+}
+
 ConfigResult<> check_token_rules_at(const BrokerConfig& config, std::optional<FeatureLevel> level) {
   return level && *level >= kVerifiedClaimsLevel ? check_token_claims(config) : ConfigResult<>();
 }
@@ -35,11 +39,19 @@ ConfigResult<> check_token_rules(const BrokerConfig& config, const MetadataImage
   return check_token_rules_at(config, image.features.metadata_version());
 }
 
+ConfigResult<> check_acls_are_enforced(const BrokerConfig& config, const MetadataImage& image) {
+  if (!lacks_authorizer_key(config) || image.acls.all().size() == 0) return {};
+  return invalid_config(
+      "The cluster has ACLs, but this broker has no authorizer.class.name, so every client would have full access. Set "
+      "that key as on the other nodes. If the ACLs are not meant to apply, set it to an empty value");
+}
+
 ConfigResult<> check_logins(const BrokerConfig& config, const MetadataImage& stored,
                             const std::optional<std::vector<OwnedBytes>>& bootstrap) {
   std::optional<FeatureLevel> level = stored.features.metadata_version();
   if (!level && bootstrap && config.is_controller) level = metadata_version_in(*bootstrap);
   if (auto rules = check_token_rules_at(config, level); !rules) return rules;
+  if (auto enforced = check_acls_are_enforced(config, stored); !enforced) return enforced;
   const bool has_other_brokers =
       stored.cluster.brokers().size() > (stored.cluster.broker(config.node_id) == nullptr ? 0U : 1U);
   const NodeRoute to_brokers = route_to_brokers(config, has_other_brokers);
@@ -49,7 +61,7 @@ ConfigResult<> check_logins(const BrokerConfig& config, const MetadataImage& sto
 ConfigResult<> check_logins_of_running_node(const BrokerConfig& config, const Uuid& directory_id) {
   auto for_controllers = check_sasl_plugin(config, route_to_controllers(config, true));
   auto for_brokers = config.is_broker ? check_sasl_plugin(config, route_to_brokers(config, true)) : ConfigResult<>();
-  if (for_controllers && for_brokers && check_token_claims(config)) return {};
+  if (for_controllers && for_brokers && check_token_claims(config) && !lacks_authorizer_key(config)) return {};
   storage::DryRunDisk disk;
   const auto params = QuorumParams::from(config, directory_id);
   const auto log = MetadataLog::open(disk, params.log, system_clock());

@@ -15,7 +15,10 @@ namespace muir::server {
 // the settings of a release that did not need these keys.
 ConfigResult<> check_token_rules(const BrokerConfig& config, const MetadataImage& image);
 
-// Does the same, and rejects a broker that lacks the plug-in of Cyrus SASL to log in to the other brokers of `stored`.
+// Rejects a broker whose file lacks authorizer.class.name, if `image` has ACLs.
+ConfigResult<> check_acls_are_enforced(const BrokerConfig& config, const MetadataImage& image);
+
+// Does both, and rejects a broker that lacks the plug-in of Cyrus SASL to log in to the other brokers of `stored`.
 // A controller whose metadata log is empty goes by the metadata.version of `bootstrap`.
 ConfigResult<> check_logins(const BrokerConfig& config, const MetadataImage& stored,
                             const std::optional<std::vector<OwnedBytes>>& bootstrap);

@@ -30,6 +30,7 @@
 #include "server/runtime/pool.h"
 #include "server/runtime/shard.h"
 #include "server/tenancy/audit/audit_log.h"
+#include "server/tenancy/tenant/shared_trust.h"
 #include "server/tenancy/tenant/tenant_cache.h"
 #include "server/tenancy/tenant/tenant_session.h"
 #include "wire/base/check.h"
@@ -210,7 +211,13 @@ Task<auth::SaslStep> evaluate_bearer(Services& services, Session& session, ByteV
   }
   if (!proof.is_own_user || !message) co_return evaluate_on_shard(session, token);
   auth::SaslStep step;
-  const std::function<void()> verify = [&] { step = session.sasl->exchange().evaluate(token); };
+  const TenantSet tenants = *services.tenants->current();
+  const std::function<void()> verify = [&] {
+    step = session.sasl->exchange().evaluate(token);
+    if (step.verdict != auth::SaslStep::Verdict::success) return;
+    std::string why = ambiguity_of_token(tenants, *session.tenant, message->token, services.clock.wall_ms());
+    if (!why.empty()) step = auth::SaslStep::failure(std::move(why));
+  };
   co_await run_login_step(services, session, *session.tenant, verify);
   co_return step;
 }
@@ -238,8 +245,8 @@ std::string_view settle_proof(Services& services, Session& session, bool is_own_
   const bool is_by_token = session.sasl->identity().is_by_token;
   if (is_by_token || !is_own_user) session.proof->password.reset();
   if (!is_by_token) session.proof->token_id.clear();
-  if (!ends_with_credentials(session, closes_on_removal(services))) return {};
-  return removed_from_cluster(*services.metadata.image(), session);
+  session.proof->earlier_deletions = services.metadata.image()->scram.deletions();
+  return removed_from_cluster(*services.metadata.image(), session, closes_on_removal(services));
 }
 
 }  // namespace
