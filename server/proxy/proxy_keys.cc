@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "server/config/files/config_text.h"
+#include "server/metadata/state/internal_topics.h"
 #include "server/transport/tokens/token_keys.h"
 #include "wire/base/check.h"
 #include "wire/base/closest_name.h"
@@ -38,7 +39,7 @@ constexpr ConfigKey kKeys[] = {
     {"link.name", STRING, "", any_value(), MEDIUM},
     {"link.required", BOOLEAN, "true", any_value(), LOW},
     {"routing", STRING, "port", one_of("port,sni"), HIGH},
-    {"tenants.topic", STRING, "__muir_proxy_tenants", any_value(), LOW},
+    {"tenants.topic", STRING, kProxyTenantsTopic, any_value(), LOW},
     {"upstream.bootstrap.servers", LIST, "", any_value(), HIGH},
     {"upstream.proxy.protocol", BOOLEAN, "false", any_value(), LOW},
     {"upstream.response.max.bytes", INT, "134217728", at_least(1024), LOW},

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "server/config/files/config_text.h"
+#include "server/config/tenant_trust.h"
 #include "server/proxy/access/acl_rule.h"
 #include "server/proxy/access/rule_flaws.h"
 
@@ -149,7 +150,7 @@ class RuleReview {
   }
 
   void check_principal(const std::string& key, const std::string& principal) {
-    const std::string_view why = flaw_of_principal(principal, false);
+    const std::string_view why = flaw_of_written_principal(principal, false);
     if (!why.empty()) add(key, fmt::format("`{}` never matches: {}", principal, why));
   }
 
@@ -158,6 +159,7 @@ class RuleReview {
       add(beginning + "secret", "no client can reach this tenant; set its listeners, server.names or principals");
     for (const auto& user : tenant.super_users) check_principal(beginning + "super.users", user.to_string());
     for (const auto& user : tenant.principals) {
+      if (user.type == kTenantPrincipalType) continue;
       check_principal(beginning + "principals", user.to_string());
       const auto& tenants = tenants_of_.at(user.to_string());
       if (has_own_address(tenant) || tenants.front() == tenants.back()) continue;

@@ -217,6 +217,11 @@ class Changes(WithNode):
         self.assert_error(400, "JSON body", "POST", "groups/g/offsets", {"to": "latest"}, is_dry_run="true")
         self.assert_error(404, "UNKNOWN_TOPIC_OR_PARTITION", "GET", "topics/a")
 
+    def test_the_topic_of_a_coordinator_is_guarded(self) -> None:
+        self.assert_error(400, "coordinator-state", "DELETE", "topics/__consumer_offsets")
+        self.assert_error(400, "coordinator-state", "POST", "topics/__consumer_offsets/partitions", {"partition_count": 99})
+        self.assert_error(404, "", "DELETE", "topics/__share_group_state", {"accept": "coordinator-state"})
+
     def test_groups_of_any_name(self) -> None:
         self.node.create_topic("lagging")
         self.node.produce("lagging", 0, [b"v"] * 5)

@@ -9,6 +9,7 @@
 #include "server/client/admin/reassignments.h"
 #include "server/client/admin/record_deletion.h"
 #include "server/client/admin/replica_sizes.h"
+#include "server/client/admin/time_argument.h"
 #include "server/client/admin/topics.h"
 #include "server/client/admin/traffic.h"
 #include "server/client/admin/transactions.h"
@@ -48,21 +49,36 @@ JsonResult ask(ApiCall& call, std::string_view verb, DeletionQuery query = {}) {
   return ask_about_deletions(call.cluster, verb, query);
 }
 
+void reject_seconds(ApiArguments& arguments, const char* name, std::optional<std::int64_t> time_ms) {
+  if (!error_about_seconds(time_ms.value_or(0)).empty())
+    arguments.reject(name, "is in 1970, because it counts milliseconds. If it is in seconds, append 000");
+}
+
 JsonResult undelete(ApiCall& call) {
   ApiArguments& arguments = call.arguments;
+  const auto since_ms = arguments.integer("since_ms", 0, INT64_MAX);
+  reject_seconds(arguments, "since_ms", since_ms);
   return ask(call, "undelete",
              {.topic = arguments.text("name").value_or(""),
               .id = arguments.text("id").value_or(""),
-              .since_ms = arguments.integer("since_ms", 0, INT64_MAX).value_or(-1),
+              .since_ms = since_ms.value_or(-1),
               .new_name = arguments.text("new_name").value_or(""),
-              .accepts_loss = arguments.boolean("accept_loss").value_or(false)});
+              .accepts_loss = arguments.boolean("accept_loss").value_or(false),
+              .accepted = arguments.text("accept").value_or("")});
 }
 
 JsonResult add_partitions(ApiCall& call) {
   const auto count = call.arguments.integer("partition_count", 1, kPartitionsMax);
   if (!count) call.arguments.reject("partition_count", "is required");
+  const std::string accepted = call.arguments.text("accept").value_or("");
   if (auto valid = call.arguments.finish(); !valid) return valid.error();
-  return operations::add_partitions(call.cluster, call.name, static_cast<std::int32_t>(*count));
+  return operations::add_partitions(call.cluster, call.name, static_cast<std::int32_t>(*count), accepted);
+}
+
+JsonResult delete_topic(ApiCall& call) {
+  const std::string accepted = call.arguments.text("accept").value_or("");
+  if (auto valid = call.arguments.finish(); !valid) return valid.error();
+  return operations::delete_topic(call.cluster, call.name, accepted);
 }
 
 // Adds the default and the description of each key that this node knows.
@@ -90,9 +106,10 @@ JsonResult alter_configs(ApiCall& call) {
   return operations::alter_configs(call.cluster, {Type, call.name}, changes);
 }
 
-std::int64_t read_offset_or_time(ApiArguments& arguments) {
+std::int64_t read_offset_or_time(ApiArguments& arguments, bool is_time) {
   const auto value = arguments.integer("value", 0, kOffsetMax);
   if (!value) arguments.reject("value", "is required");
+  if (is_time) reject_seconds(arguments, "value", value);
   return value.value_or(0);
 }
 
@@ -103,7 +120,7 @@ void read_target(ApiArguments& arguments, operations::OffsetReset& reset) {
     reset.target = target == "earliest" ? earliest : latest;
   } else if (target == "offset" || target == "time") {
     reset.target = target == "offset" ? offset : time;
-    reset.value = read_offset_or_time(arguments);
+    reset.value = read_offset_or_time(arguments, target == "time");
   } else {
     arguments.reject("to", "must be earliest, latest, offset or time");
   }
@@ -130,7 +147,7 @@ JsonResult delete_records(ApiCall& call) {
     deletion.before = Before::end;
   } else if (before == "offset" || before == "time") {
     deletion.before = before == "offset" ? Before::offset : Before::time;
-    deletion.value = read_offset_or_time(call.arguments);
+    deletion.value = read_offset_or_time(call.arguments, before == "time");
   } else {
     call.arguments.reject("before", "must be end, offset or time");
   }
@@ -174,7 +191,7 @@ constexpr ApiRoute kClusterRoutes[] = {
     {"GET", "topics", without_arguments<list_all_topics>},
     {"POST", "topics", create_topic},
     {"GET", "topics/*", without_arguments<operations::describe_topic_with_tiers>},
-    {"DELETE", "topics/*", without_arguments<operations::delete_topic>},
+    {"DELETE", "topics/*", delete_topic},
     {"POST", "topics/*/partitions", add_partitions},
     {"GET", "topics/*/configs", without_arguments<describe_configs<ResourceType::topic>>},
     {"PATCH", "topics/*/configs", alter_configs<ResourceType::topic>},

@@ -130,9 +130,10 @@ std::optional<std::string> tenant_in_path(const HttpRequest& request, const ApiR
   return route.path.starts_with("tenants/*/") ? std::optional(request.path[kSegment]) : std::nullopt;
 }
 
-// The topic of the tenants has their credentials and private keys, with which a viewer could get further permissions.
+// The topic of the tenants has their credentials and private keys.
 bool reads_secrets(const ApiRoute& route, const std::string& name) {
-  return name == kTenantsTopic.name && route.path.starts_with("topics/*/") && route.path != "topics/*/configs";
+  return name == kTenantsTopic.name && route.only_reads && route.path.starts_with("topics/*/") &&
+         route.path != "topics/*/configs";
 }
 
 bool may_change(AdminRole role) { return role == AdminRole::admin || role == AdminRole::kafka; }
@@ -148,8 +149,8 @@ HttpResponse call_route(const ConsoleSettings& settings, const HttpRequest& requ
     return error_response(kUnavailable, settings.tenant.empty() ? kNoCluster : kNoTenantCluster);
   auto values = arguments_of(request, name);
   if (!values) return error_response(values.error());
-  if (!may_change(request.role) && reads_secrets(route, name))
-    return forbidden_for(request.role, "read the credentials of tenants");
+  if (settings.tenant.empty() && reads_secrets(route, name))
+    return error_response(kForbidden, "This topic has the secrets of the tenants.");
   ApiArguments arguments(std::move(*values));
   if (settings.security && settings.security->stores() && !settings.detour)
     settings.security->stores()->follow_files("console");

@@ -23,6 +23,7 @@ struct AclOptions {
   AclFields fields;
   std::string resource;
   std::vector<std::string> operations;
+  std::string accepted;
   bool is_confirmed = false;
 };
 
@@ -49,7 +50,7 @@ JsonResult add(ClusterConnection& cluster, const AclOptions& options) {
   if (!fields) return fields.error();
   std::vector<AclFields> acls;
   for (const std::string& operation : options.operations) acls.emplace_back(*fields).operation = operation;
-  return add_acls(cluster, acls);
+  return add_acls(cluster, acls, options.accepted);
 }
 
 JsonResult run_acl_removal(ClusterConnection& cluster, const AclOptions& options) {
@@ -155,6 +156,7 @@ void add_acl_verbs(Verbs& verbs, const Command& acl) {
       .not_empty();
   addition.add("--host", options->fields.host, "IP address of the client; default: all hosts").not_empty();
   addition.add("--permission", options->fields.permission, "allow or deny; default: allow").not_empty();
+  addition.add("--accept", options->accepted, "never-matches: add an ACL although its names look like a mistake");
 
   const Command removal =
       verbs.add(acl, {"remove", "Remove the ACLs that match",

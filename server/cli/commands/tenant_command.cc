@@ -14,6 +14,7 @@
 #include "server/client/admin/tenants.h"
 #include "server/client/admin/time_argument.h"
 #include "server/config/files/config_text.h"
+#include "server/config/name_flaws.h"
 #include "server/config/tenant_resource.h"
 #include "server/kraft/quorum/format/scram_argument.h"
 #include "server/tenancy/tenant/tenant_settings.h"
@@ -41,6 +42,8 @@ ClientResult<> add_user(const std::string& name, std::string_view password, Chan
     return wrong_tenant_option(
         "--user needs NAME:PASSWORD, or NAME and the password as a line of the standard input or of --password-file");
   }
+  if (const auto why = flaw_of_user(name); !why.empty())
+    return wrong_tenant_option(fmt::format("The user '{}' is not set: {}", name, why));
   for (const auth::ScramMechanism mechanism : auth::kScramMechanisms) {
     const InitialScramUser user{
         mechanism, name,
@@ -65,24 +68,12 @@ bool changes_address(const Changes::value_type& change) {
   return change.first == "server.names" || change.first == "advertised.host" || change.first.starts_with("ssl.");
 }
 
-std::vector<std::string> keys_in_brokers_file(const ConfigMap& description) {
-  const auto found = description.find("broker.file.keys");
-  return found == description.end() ? std::vector<std::string>() : split_list(found->second);
-}
-
 void print_findings(TenantClient& client, const std::string& name, const Changes& changes) {
   const auto keys = client.describe_existing(name);
   if (!keys) return;
   for (const char* const kind : {"problem", "warning"})
     if (keys->contains(kind) && std::ranges::any_of(changes, changes_address))
       fmt::print(stderr, "muir tenant: {}: {}\n", kind, escape_controls(keys->at(kind)));
-  for (const std::string& key : keys_in_brokers_file(*keys)) {
-    if (std::ranges::count(changes, key, &Changes::value_type::first) == 0) continue;
-    fmt::print(stderr,
-               "muir tenant: warning: the next start of the broker sets muir.tenant.{}.{} from its file again. Change "
-               "the files of all brokers too\n",
-               name, escape_controls(key));
-  }
 }
 
 void print_period(const json::object& period) {
@@ -291,12 +282,6 @@ ClientResult<> TenantCommand::Options::remove() const {
   if (!client) return client.error();
   auto last = client->describe_existing(name);
   if (!last) return last.error();
-  if (!keys_in_brokers_file(*last).empty()) {
-    fmt::print(stderr,
-               "muir tenant: warning: the next start of the broker creates this tenant again. Remove muir.tenant.{}.* "
-               "from the files of all brokers\n",
-               name);
-  }
   if (!is_confirmed) {
     return wrong_tenant_option(fmt::format("This would remove {} topics with {} bytes for good{}. Add --yes to do it",
                                            (*last)["usage.topics"], (*last)["usage.stored.bytes"],

@@ -10,6 +10,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "server/config/files/config_text.h"
 #include "wire/base/read_file.h"
 #include "wire/base/stoppable_sleep.h"
 #include "wire/base/text.h"
@@ -29,8 +30,7 @@ operations::OperationResult<std::string> password_in(std::string_view text) {
   if (text.size() > kPasswordBytesMax)
     return operations::invalid_argument(fmt::format("The password is longer than {} bytes.", kPasswordBytesMax));
   if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
-  if (text.ends_with('\r')) text.remove_suffix(1);
-  return std::string(text);
+  return std::string(trim(text));
 }
 
 // Stops after the first byte that is too much for a password.

@@ -8,6 +8,7 @@
 #include "auth/acl/acl_fields.h"
 #include "auth/acl/enum_names.h"
 #include "server/client/admin/json_values.h"
+#include "server/config/name_flaws.h"
 #include "wire/schema/create_acls_request.h"
 #include "wire/schema/create_acls_response.h"
 #include "wire/schema/delete_acls_request.h"
@@ -125,9 +126,13 @@ OperationResult<std::vector<auth::Acl>> parse_acls(const std::vector<AclFields>&
   return added;
 }
 
-JsonResult create_acls(ClusterConnection& cluster, const std::vector<auth::Acl>& added) {
+JsonResult create_acls(ClusterConnection& cluster, const std::vector<auth::Acl>& added, bool accepts_flaws = false) {
   wire::CreateAclsRequest request;
   for (const auth::Acl& acl : added) {
+    if (const auto why = flaw_of_acl(acl); !why.empty() && !accepts_flaws)
+      return invalid_argument(
+          fmt::format("The ACL of '{}' on '{}' would never match: {}. `muir acl add --accept {}` adds it anyway.",
+                      acl.principal, acl.resource_name, why, kNeverMatchesFinding));
     request.creations.push_back({static_cast<std::int8_t>(acl.resource_type), acl.resource_name,
                                  static_cast<std::int8_t>(acl.pattern_type), acl.principal, acl.host,
                                  static_cast<std::int8_t>(acl.operation), static_cast<std::int8_t>(acl.permission)});
@@ -180,10 +185,12 @@ JsonResult list_acls(ClusterConnection& cluster, const AclFields& filter) {
   return result_of(*acls);
 }
 
-JsonResult add_acls(ClusterConnection& cluster, const std::vector<AclFields>& acls) {
+JsonResult add_acls(ClusterConnection& cluster, const std::vector<AclFields>& acls, std::string_view accepted) {
+  if (!accepted.empty() && accepted != kNeverMatchesFinding)
+    return invalid_argument(fmt::format("The only finding that can be accepted here is {}.", kNeverMatchesFinding));
   const auto parsed = parse_acls(acls);
   if (!parsed) return parsed.error();
-  return create_acls(cluster, *parsed);
+  return create_acls(cluster, *parsed, !accepted.empty());
 }
 
 JsonResult remove_acls(ClusterConnection& cluster, const AclFields& filter) {

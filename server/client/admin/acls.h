@@ -26,7 +26,7 @@ struct AclFields {
 JsonResult list_acls(ClusterConnection& cluster, const AclFields& filter);
 
 // If the cluster refuses one ACL, it may still have added the others.
-JsonResult add_acls(ClusterConnection& cluster, const std::vector<AclFields>& acls);
+JsonResult add_acls(ClusterConnection& cluster, const std::vector<AclFields>& acls, std::string_view accepted = "");
 
 // Refuses a filter without any field, which would remove all ACLs.
 JsonResult remove_acls(ClusterConnection& cluster, const AclFields& filter);

@@ -1,10 +1,12 @@
 #include "server/client/admin/quotas.h"
 
+#include <algorithm>
 #include <cmath>
 
 #include <fmt/format.h>
 
 #include "server/client/admin/json_values.h"
+#include "server/config/name_flaws.h"
 #include "wire/schema/alter_client_quotas_request.h"
 #include "wire/schema/alter_client_quotas_response.h"
 #include "wire/schema/describe_client_quotas_request.h"
@@ -63,6 +65,10 @@ JsonResult list_quotas(ClusterConnection& cluster, const QuotaEntity& filter) {
 JsonResult alter_quotas(ClusterConnection& cluster, const QuotaEntity& entity, const QuotaChanges& changes) {
   if (entity.empty()) return invalid_argument("Name a user, a client id or an IP address.");
   if (changes.empty()) return invalid_argument("Name at least one key to change.");
+  const bool sets = std::ranges::any_of(changes, [](const auto& change) { return change.second.has_value(); });
+  for (const auto& [type, name] : entity)
+    if (const auto why = (type == "user" ? flaw_of_user : flaw_of_name)(name.value_or("")); sets && !why.empty())
+      return invalid_argument(fmt::format("The quota of '{}' would never match: {}.", *name, why));
   wire::AlterClientQuotasRequest request;
   auto& entry = request.entries.emplace_back();
   for (const auto& [type, name] : entity) entry.entity.push_back({type, name});

@@ -39,7 +39,7 @@ std::optional<std::int64_t> parse_period(std::string_view text) {
   return std::nullopt;
 }
 
-std::string warning_about_seconds(std::int64_t time_ms) {
+std::string error_about_seconds(std::int64_t time_ms) {
   if (time_ms < 100'000'000 || time_ms >= 10'000'000'000) return "";
   return "the time " + std::to_string(time_ms) +
          " is in 1970, because it counts milliseconds. If it is in seconds, append 000.";

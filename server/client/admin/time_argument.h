@@ -13,7 +13,7 @@ std::optional<std::int64_t> parse_time(const std::string& text);
 // Parses a time such as 90s, 30m, 12h or 7d into milliseconds.
 std::optional<std::int64_t> parse_period(std::string_view text);
 
-// Returns a warning for milliseconds that were probably meant as seconds, or an empty text.
-std::string warning_about_seconds(std::int64_t time_ms);
+// Returns an error message for milliseconds that were probably meant as seconds, or an empty text.
+std::string error_about_seconds(std::int64_t time_ms);
 
 }  // namespace muir::server

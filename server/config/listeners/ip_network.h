@@ -18,6 +18,7 @@ class IpNetwork {
 
   // An IPv4 address is in IPv4 networks only, and an IPv6 address in IPv6 networks.
   bool contains(const in6_addr& address) const;
+  bool overlaps(const IpNetwork& other) const { return contains(other.address_) || other.contains(address_); }
 
  private:
   IpNetwork(const in6_addr& address, unsigned prefix_bits) : address_(address), prefix_bits_(prefix_bits) {}

@@ -8,6 +8,7 @@
 
 #include "auth/acl/network.h"
 #include "server/config/files/config_text.h"
+#include "server/config/name_flaws.h"
 #include "server/metadata/image/topic_rules.h"
 #include "server/proxy/access/acl_rule.h"
 #include "server/proxy/access/rule_words.h"
@@ -28,19 +29,11 @@ constexpr std::string_view kOnlyTenants =
 constexpr std::string_view kMisreadLetters =
     "its letters are UTF-8, but were read as ISO 8859-1; set muir.properties.encoding=UTF-8";
 
-bool has_part(std::string_view text, std::string_view part) { return text.find(part) != std::string_view::npos; }
-
 // Finds the letters that the first two bytes of a UTF-8 sequence are in ISO 8859-1.
 bool has_misread_letters(std::string_view text) {
   for (std::size_t i = 0; i + 2 < text.size(); ++i)
     if (text[i] == '\xc3' && text[i + 2] == '\xc2') return true;
   return false;
-}
-
-// Finds `, O=`, which is how OpenSSL and keytool print the name in a certificate.
-bool has_spaced_attributes(std::string_view name) {
-  const std::size_t comma = name.find(", ");
-  return name.find('=') < comma && comma != std::string_view::npos && name[comma - 1] != '\\';
 }
 
 // A client that may delete on the cluster may delete every topic.
@@ -120,7 +113,7 @@ class AclReview {
     const auto add_for = [&](const std::string& meant, std::string_view why) {
       add(acl.principal, why, denies(acl) && !is_denied_anyway(acl, meant, scope_));
     };
-    if (const auto why = flaw_of_principal(acl.principal, quoted_.contains(acl.principal)); !why.empty())
+    if (const auto why = flaw_of_written_principal(acl.principal, quoted_.contains(acl.principal)); !why.empty())
       return add_for(is_user ? "*" : user, why);
     if (scope_.has_only_anonymous())
       return add_for(auth::Principal().name, "its listeners do not authenticate, so every client is User:ANONYMOUS");
@@ -170,7 +163,7 @@ std::string_view flaw_of_quota_entity(const RuleWord& word, const RuleScope& sco
   if (name.ends_with('*') && !word.ends_in_quotes) return "a quota has no wildcards; <default> stands for every name";
   if (key != "user") return {};
   if (name.starts_with(kUserPrefix)) return "write the name without User:";
-  return scope.has_external_users() ? flaw_of_principal(std::string(kUserPrefix) + name, true) : kNoSuchUser;
+  return scope.has_external_users() ? flaw_of_written_principal(std::string(kUserPrefix) + name, true) : kNoSuchUser;
 }
 
 RuleFlaws flaws_of_quota(std::string_view rule, const RuleScope& scope) {
@@ -185,16 +178,9 @@ RuleFlaws flaws_of_quota(std::string_view rule, const RuleScope& scope) {
 
 }  // namespace
 
-std::string_view flaw_of_principal(std::string_view principal, bool is_literal) {
-  if (!principal.starts_with(kUserPrefix)) return "every principal begins with User:, in this spelling";
-  const std::string_view name = principal.substr(kUserPrefix.size());
-  if (has_part(name, kUserPrefix)) return "it is read as one name; check the separator between the principals";
-  if (name.empty() || trim(name) != name || name.ends_with(';')) return "the name has a space or a separator at an end";
-  if (name.starts_with('\'') && name.ends_with('\'')) return "single quotes are read as a part of the name";
-  const bool is_wildcard_certificate = name.starts_with("*.") || has_part(name, "=*.");
-  if (has_part(name, "*") && !is_literal && !is_wildcard_certificate) return "this * is no wildcard; name each user";
-  if (has_spaced_attributes(name)) return "the name in a certificate has no space after a comma";
-  return has_misread_letters(name) ? kMisreadLetters : std::string_view();
+std::string_view flaw_of_written_principal(std::string_view principal, bool is_literal) {
+  const std::string_view why = flaw_of_principal(principal, is_literal);
+  return why.empty() && has_misread_letters(principal) ? kMisreadLetters : why;
 }
 
 RuleFlaws flaws_of_rule(std::string_view key, std::string_view value, const RuleScope& scope) {

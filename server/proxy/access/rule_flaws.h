@@ -16,7 +16,7 @@ RuleFlaws flaws_of_rule(std::string_view key, std::string_view value, const Rule
 
 // Returns why no client is likely to have a principal such as `User:alice`, by its text alone, or an empty text.  With
 // `is_literal`, a * is meant as a part of the name.
-std::string_view flaw_of_principal(std::string_view principal, bool is_literal);
+std::string_view flaw_of_written_principal(std::string_view principal, bool is_literal);
 
 // Returns whether an ACL rule that is not in force would deny something that the rules of `scope` do not deny.
 bool loses_denial(std::string_view rule, const RuleScope& scope);
