@@ -64,6 +64,20 @@ class FakeUpstream(unittest.TestCase):
         received = self.broker.accept().respond(body)
         return received, client.receive()[4:]
 
+    def test_a_stop_waits_for_the_response_to_a_request_in_progress(self) -> None:
+        proxy = self.start({"muir.shutdown.drain.timeout.ms": 600000})
+        first, second = self.connect(heartbeat()), self.connect(heartbeat())
+        upstreams = [self.broker.accept(), self.broker.accept()]
+        requests = [one.receive() for one in upstreams]
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            stopping = pool.submit(proxy.stop)
+            eventually("the proxy stops", lambda: "Shutting down" in proxy.log_tail())
+            for upstream, request in zip(upstreams, requests, strict=True):
+                upstream.send(request[4:8] + bytes(8))
+            self.assertEqual([one.receive()[4:] for one in (first, second)], [bytes(8)] * 2)
+            stopping.result()
+        proxy.start()
+
     def assert_only_renumbered(self, request: bytes, body: bytes) -> None:
         """The proxy gives an ApiVersions request the next of its own correlation ids."""
         self.assertEqual(self.forward(request, body), (request[:4] + struct.pack(">i", 2) + request[8:], body))
@@ -231,6 +245,13 @@ class FakeUpstream(unittest.TestCase):
             for _, upstream in pairs:
                 brokers.submit(upstream.send_raw, response)
             self.assertEqual([len(client.receive()) for client, _ in pairs], [3 << 20] * 3)
+
+    def test_a_fetch_requests_only_what_the_proxy_can_keep(self) -> None:
+        self.start({"muir.held.response.max.bytes": 32 << 20, "muir.shards": 1})
+        for name, version in ("Fetch", 4), ("Fetch", 14), ("Fetch", 15), ("ShareFetch", 1):
+            for requested, forwarded in (50 << 20, 1 << 20), (1000, 1000):
+                self.connect(request_frame(name, version, max_bytes=requested))
+                self.assertEqual(self.broker.accept().receive(), request_frame(name, version, max_bytes=forwarded))
 
     def test_a_broker_is_looked_up_for_the_first_client_and_followed_when_it_moves(self) -> None:
         self.start()

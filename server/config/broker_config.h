@@ -209,7 +209,7 @@ struct BrokerConfig {
 
   // --- keys of our own
   bool muir_fast_failure_detection = true;
-  std::optional<std::int32_t> muir_shards;            // muir.shards; none: one less than the processors.
+  std::optional<std::int32_t> muir_shards;            // muir.shards; none: working_processors() - 1.
   bool muir_shards_share_threads = true;              // muir.shards.share.threads
   std::vector<ShardPlacement> muir_shards_placement;  // muir.shards.placement
   Milliseconds muir_ssl_files_check_interval_ms{};    // Zero: never.

@@ -4,6 +4,7 @@
 #include "server/coordinator/host/coordinator_error.h"
 #include "server/coordinator/host/group_coordinator.h"
 #include "server/metadata/publishing/metadata_cache.h"
+#include "server/metadata/state/internal_topics.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
 #include "server/request/verdicts.h"
@@ -47,7 +48,9 @@ Task<void> resolve(RequestContext& ctx, std::string_view group_id, consumer::Reg
   const auto match = [&] {
     const consumer::TopicRegex regex(lookup.regex);
     matching = topics_with_prefix(*lookup.image, prefix);
-    std::erase_if(matching, [&regex](const TopicImage* topic) { return !regex.matches(topic->name.name); });
+    std::erase_if(matching, [&regex](const TopicImage* topic) {
+      return is_muir_topic(topic->name) || !regex.matches(topic->name.name);
+    });
   };
   co_await run_for_client(ctx, match);
   for (const TopicImage* const candidate : matching) {

@@ -31,7 +31,7 @@ Topic describe(const ListenerView& view, const TopicImage& found, std::int32_t f
   Topic topic;
   topic.name = found.name.name;
   topic.topic_id = found.id;
-  topic.is_internal = is_internal_topic(found.name);
+  topic.is_internal = is_internal_topic(found.name) || is_muir_topic(found.name);
   for (std::int32_t index = from; index < until; ++index) {
     const PartitionRegistration* partition = found.partition(PartitionId{index});
     if (partition == nullptr) continue;

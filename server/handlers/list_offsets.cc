@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "server/broker/services/broker_services.h"
+#include "server/config/tiering/upload_wait.h"
 #include "server/errors/to_wire.h"
 #include "server/handlers/steps/fan_out.h"
 #include "server/handlers/steps/topic_lookup.h"
@@ -26,6 +27,7 @@ constexpr std::int32_t kConsumer = -1;
 struct Reading {
   std::optional<FetchIsolation> isolation;
   bool leader_only = true;
+  bool tells_upload_wait = false;
   LookupTime time;
 };
 
@@ -74,7 +76,7 @@ Task<void> look_up(Result<std::shared_ptr<Partition>> partition, Lookup& lookup,
       result.error_code = ErrorCode::LEADER_NOT_AVAILABLE;
     }
   } else if (*found) {
-    result.timestamp = (*found)->timestamp;
+    result.timestamp = reading.tells_upload_wait ? (*partition)->log().tiering().upload_wait_ms() : (*found)->timestamp;
     result.offset = (*found)->offset.value;
     if (version >= 4) result.leader_epoch = (*found)->leader_epoch.value;
   }
@@ -155,6 +157,7 @@ Task<Response> handle(RequestContext& ctx, const Request& request) {
   for (Lookup& lookup : lookups) work.push_back(&lookup);
   Reading reading;
   reading.leader_only = request.replica_id != kDebuggingConsumer;
+  reading.tells_upload_wait = request.unknown_tagged_fields.find(kUploadWaitTag).has_value();
   if (request.replica_id == kConsumer) {
     reading.isolation = request.isolation_level == 1 ? FetchIsolation::txn_committed : FetchIsolation::high_watermark;
   }

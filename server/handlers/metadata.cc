@@ -8,6 +8,7 @@
 #include "server/metadata/image/topic_rules.h"
 #include "server/metadata/publishing/metadata_cache.h"
 #include "server/metadata/state/internal_topics.h"
+#include "server/request/client_software.h"
 #include "server/request/request_audit.h"
 #include "server/request/serve.h"
 #include "server/request/services.h"
@@ -45,8 +46,9 @@ Task<RequestedTopics> find_requested_topics(RequestContext& ctx, const wire::Met
     // A tenant's request takes no time for the topics of the others.
     const StoredTopicView prefix(ctx.session().tenant == nullptr ? std::string_view() : ctx.session().tenant->prefix());
     const auto& ids = topics.ids_by_name();
+    const bool matches_internal_topics = uses_librdkafka(ctx.session());  // Its patterns ignore the flag.
     for (auto at = ids.lower_bound(prefix); at != ids.end() && at->first.name.starts_with(prefix.name); ++at) {
-      requested.names.push_back(at->first);
+      if (!matches_internal_topics || !is_muir_topic(at->first)) requested.names.push_back(at->first);
       if (ctx.budget.is_spent(1)) co_await ctx.budget.next();
     }
     co_return requested;
@@ -102,7 +104,7 @@ Topic describe(RequestContext& ctx, const ListenerView& view, const TopicImage& 
   Topic result;
   result.name = topic.name.name;
   result.topic_id = topic.id;
-  result.is_internal = is_internal_topic(topic.name);
+  result.is_internal = is_internal_topic(topic.name) || is_muir_topic(topic.name);
   for (const auto& [index, partition] : topic.partitions) {
     result.partitions.push_back(describe(ctx, ctx.image(), view, index, *partition));
   }

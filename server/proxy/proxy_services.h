@@ -53,7 +53,7 @@ struct ProxyServices {
 
   // Owner: one shard.
   struct OfShard {
-    explicit OfShard(RequestMemory::Limits limits) : responses(limits) {}
+    explicit OfShard(std::shared_ptr<RequestMemory::Common> of_responses) : responses(std::move(of_responses)) {}
 
     BufferPool buffers;
     RequestMemory responses;  // Limits the responses that are being received.  Each listener has an account.

@@ -52,7 +52,7 @@ class Growth(unittest.TestCase):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="growth-")))
         with tarfile.open(DISK_TESTS / "released" / "c225ea9.tar.xz") as files:
             files.extractall(folder)
-        unchanging = {**SINGLE, "log.cleaner.enable": "false", "offsets.retention.minutes": "2000000000"}
+        unchanging = {**SINGLE, "log.cleaner.enable": "false", "offsets.retention.minutes": "2000000000", "authorizer.class.name": ""}
         cluster = Cluster(folder, unchanging, [None])
         cluster.cluster_id = re.findall(r"cluster\.id=(\S+)", (folder / "first" / "meta.properties").read_text())[0]
         cluster.nodes[0].settings = {**unchanging, "log.dirs": f"{folder / 'first'},{folder / 'second'}",

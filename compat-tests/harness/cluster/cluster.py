@@ -1,11 +1,13 @@
 """Several nodes that are one cluster.  By default each is a controller and a broker."""
 
 import pathlib
+import signal
 from collections.abc import Sequence
 
 from harness.broker_process import Broker, new_cluster_id
 from harness.cluster.cluster_state import elect_preferred_leaders, partitions_of
 from harness.cluster.machines import LOOPBACK, Machine
+from harness.disk.loop_disk import LoopDisk
 from harness.free_ports import free_ports
 from harness.polling import eventually
 from harness.raw_connection import accepts_connections
@@ -81,6 +83,14 @@ def kill_all(nodes: Sequence[Node], shows_logs: bool = False) -> None:
         if shows_logs:
             print(f"-- the end of the log of node {node.node_id}, {node.kind}\n{node.log_tail()}")
         node.kill()
+
+
+def cut_power(nodes: Sequence[Node], disks: Sequence[LoopDisk]) -> None:
+    """Ends all nodes in the same moment.  Their disks lose what is not synced."""
+    for node in nodes:
+        node.process.send_signal(signal.SIGSTOP)
+    for node, disk in zip(nodes, disks, strict=True):
+        disk.cut_power(node.kill)
 
 
 class Cluster:

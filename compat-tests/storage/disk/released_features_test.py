@@ -28,6 +28,7 @@ class ReleasedFeaturesTest(unittest.TestCase):
                     for node in clusters.nodes:
                         if has_crashed:
                             (node.data / ".kafka_cleanshutdown").unlink()
+                        node.settings |= {"muir.tiered.roll.ms": str(2**62)}  # Or the old active segments are uploaded at once.
                         node.start()
                     served = json.loads(clusters.served.read_text())
                     self.assertEqual(last_result(clusters.describe, lambda found, served=served: found == served, pause=0.2), served)
@@ -43,6 +44,7 @@ class ReleasedFeaturesTest(unittest.TestCase):
         clusters.copy.fill(0.25)
         ends = [topic.offset(LATEST) for topic in clusters.topics]
         clusters.main.stop()
+        del clusters.main.settings["muir.tiered.roll.ms"]
         clusters.main.start()
         for topic, end in zip(clusters.topics, ends, strict=True):
             offsets = [*served[topic.name]["committed"], *range(served[topic.name]["offsets"][-1], end)]

@@ -67,8 +67,6 @@ class Commands(WithBroker):
         cluster_id = self.client("ONE").must("Metadata", topics=[]).cluster_id
         self.assertIsNone(self.client("TWO").call("Metadata", 12, topics=[]), "a listener without a tenant")
         self.assertEqual(host.try_tenant("alter", "acme", "--set", "weight=3").stderr, "")
-        self.assertIn("sets muir.tenant.acme.max.topics from its file", host.try_tenant("alter", "acme", "--set", "max.topics=9").stderr)
-        self.assertIn("creates this tenant again", host.try_tenant("delete", "acme").stderr)
         host.broker.stop()
         host.broker.settings["muir.tenant.acme.max.topics"] = "2"
         host.broker.start()
@@ -76,12 +74,34 @@ class Commands(WithBroker):
         self.assertEqual([described[key] for key in ("cluster.id", "max.topics", "weight")], [cluster_id, "2", "3"])
         host.broker.stop()
         for key, value, text in (("muir.tenant.acme.max.topics", "many", "muir.tenant.acme.*: Invalid value many"),
+                                 ("muir.tenant.acme.principals", "User:a,User:b", "semicolons"),
                                  ("muir.tenants.listeners", "ONE,PLAINTEXT", "inter-broker listener cannot have")):
-            good, host.broker.settings[key] = host.broker.settings[key], value
+            good, host.broker.settings[key] = host.broker.settings.get(key, ""), value
             with self.assertRaises(RuntimeError) as failure:
                 host.broker.start()
             self.assertIn(text, str(failure.exception))
             host.broker.settings[key] = good
+
+    def test_a_restart_brings_back_nothing_that_was_removed(self) -> None:
+        host = self.start(**{"muir.tenant.acme.listeners": "ONE", "muir.tenant.acme.principals": "User:gone",
+                             "muir.tenant.acme.max.topics": "1", "muir.tenant.zenith.listeners": "TWO"})
+
+        def restart(changes: dict[str, str]) -> None:
+            host.broker.stop()
+            host.broker.settings |= changes
+            host.broker.start()
+
+        host.tenant("alter", "acme", "--unset", "principals", "--set", "max.topics=9")
+        host.tenant("delete", "zenith", "--yes")
+        whole = host.broker.settings
+        host.broker.settings = {key: value for key, value in whole.items() if not key.startswith("muir.tenant.")}
+        restart({})
+        for changes, topics in (whole, "9"), ({"muir.tenant.acme.max.topics": "2", "muir.tenant.zenith.weight": "2"}, "2"):
+            restart(changes)
+            self.assertEqual([host.describe("acme").get(key) for key in ("principals", "max.topics")], [None, topics])
+            self.assertEqual(host.tenant("list"), "acme\tactive\n")
+        restart({"muir.tenant.acme.max.topics": "1", "muir.tenant.zenith.state": "active"})
+        self.assertEqual((host.describe("acme")["max.topics"], host.describe("zenith")["listeners"]), ("1", "TWO"))
 
 
 class Limits(WithBroker):

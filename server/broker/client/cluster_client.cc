@@ -43,6 +43,8 @@ Task<CallResult<ClusterClient::Fetched>> ClusterClient::fetch(const NamedPartiti
                                               .partition_max_bytes = kFetchBytes});
   wire::FetchResponse response;
   const auto frame = co_await send(leader.node, MessagePair(request, response), wait);
+  if (frame && response.responses.empty() && response.throttle_time_ms > 0)
+    co_return CallError{wire::ErrorCode::THROTTLING_QUOTA_EXCEEDED, "a quota of the cluster throttles these reads"};
   const auto found = only_partition(frame, response.responses);
   if (!found) co_return found.error();
   const ByteView batches = found->records.bytes;

@@ -14,10 +14,6 @@
 namespace muir::server {
 namespace {
 
-std::array<StoredTopic, 3> coordinator_topics() {
-  return {kOffsetsTopic, kTransactionStateTopic, StoredTopic{"__share_group_state"}};
-}
-
 // Returns what is left in the metadata and in the coordinators, in words, or an empty text.
 std::string state_left_of(const TenantTable::Entry& entry, const MetadataImage& cluster) {
   if (!entry.tenant) return "valid settings";
@@ -29,7 +25,7 @@ std::string state_left_of(const TenantTable::Entry& entry, const MetadataImage& 
   if (const auto left = resources_left_of(cluster, prefix); !left.empty())
     return std::string(row_of(*kind_of(left.front())).name);
   const std::int64_t mark = sweep_mark(cluster);
-  for (const StoredTopic& name : coordinator_topics()) {
+  for (const StoredTopic& name : kCoordinatorTopics) {
     const TopicImage* const topic = cluster.topics.find(name.view());
     if (topic == nullptr) continue;
     for (const auto& [index, partition] : topic->partitions) {
@@ -48,7 +44,7 @@ bool may_have_files(const UsageFigures& report) { return report.swept == 0 || re
 
 std::int64_t sweep_mark(const MetadataImage& cluster) {
   std::int64_t mark = kSweptAtAnyTime + 1;
-  for (const StoredTopic& name : coordinator_topics()) {
+  for (const StoredTopic& name : kCoordinatorTopics) {
     if (const TopicImage* const topic = cluster.topics.find(name.view()))
       for (const auto& [index, partition] : topic->partitions) mark += partition->leader_epoch.value + 1;
   }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/broker/services/broker_services.h"
+#include "server/broker/tenants/file_tenants.h"
 #include "server/broker/tenants/tenant_deletion.h"
 #include "server/broker/tenants/tenant_removal.h"
 #include "server/broker/tenants/tenant_store.h"
@@ -18,6 +19,7 @@
 #include "server/replica/encryption/shared_keys.h"
 #include "server/runtime/log.h"
 #include "server/runtime/pool.h"
+#include "server/runtime/troubles.h"
 #include "server/tenancy/audit/audit_log.h"
 #include "server/tenancy/tenant/owned_topics.h"
 #include "server/tenancy/tenant/tenant_cache.h"
@@ -33,15 +35,6 @@ constexpr milliseconds kPollInterval{5};
 constexpr milliseconds kLastReportMax{1'000};
 constexpr milliseconds kCountingDelay{25};  // The shards add their counts to those of a tenant with less delay.
 constexpr int kRoundsLeftToLeader = 15;
-
-bool is_in_effect(const TenantChange& change, const TenantTable& table) {
-  const TenantTable::Entry* const entry = table.find(change.name);
-  const auto is_set = [entry](const auto& setting) {
-    const auto found = entry->settings.find(setting.first);
-    return found != entry->settings.end() && found->second == setting.second;
-  };
-  return entry != nullptr && !entry->is_deleted() && std::ranges::all_of(change.settings, is_set);
-}
 
 bool has_replica_of_tenants(const TopicImage& topic, NodeId node) {
   for (const auto& [index, partition] : topic.partitions)
@@ -176,21 +169,36 @@ Task<void> TenantUpkeep::apply_configured() {
     const bool is_running = co_await pauses_.sleep(kRoundInterval * (kRoundsLeftToLeader + number));
     if (!is_running) co_return;
   }
-  for (const TenantChange& change : configured_) {
-    if (is_in_effect(change, store_.table())) continue;
-    auto changed = co_await store_.change(change);
-    while (!changed) {
-      log_warn("Failed to store a tenant of the configuration file: trying again", field("tenant", change.name));
-      const bool is_running = co_await pauses_.sleep(kRoundInterval);
-      if (!is_running) co_return;
-      co_await do_round();
-      changed = ConfigResult<>();
-      if (!is_in_effect(change, store_.table())) changed = co_await store_.change(change);
-    }
-    if (!*changed)
-      log_error("Failed to apply a tenant of the configuration file", field("tenant", change.name),
-                field("why", changed->error().message));
+  const NodeId self = services_.config.node_id;
+  TenantRecords notes;
+  for (const TenantChange& file : configured_) {
+    const bool is_applied = co_await apply_from_file(file);
+    if (is_applied) std::ranges::move(notes_of_file(file, store_.table(), self), std::back_inserter(notes));
   }
+  for (bool is_running = !notes.empty(); is_running;) {
+    const auto written = co_await store_.write(notes);
+    is_running = !written;
+    if (is_running) is_running = co_await pauses_.sleep(kRoundInterval);
+  }
+}
+
+Task<bool> TenantUpkeep::apply_from_file(const TenantChange& file) {
+  while (const auto part = unapplied_part(file, store_.table(), services_.config.node_id)) {
+    const auto changed = co_await store_.change(*part);
+    if (changed && !*changed) {
+      log_error("Failed to apply a tenant of the configuration file", field("tenant", file.name),
+                field("why", changed->error().message));
+      troubles().report(Job::unapplied_file, fmt::format("muir.tenant.{}.*", file.name), changed->error().message);
+    }
+    if (changed) co_return changed->has_value();
+    log_warn("Failed to store a tenant of the configuration file: trying again", field("tenant", file.name));
+    const bool is_running = co_await pauses_.sleep(kRoundInterval);
+    if (!is_running) co_return false;
+    co_await do_round();
+  }
+  if (store_.table().find(file.name) == nullptr)
+    log_info("Ignored a tenant of the configuration file, because it was deleted", field("tenant", file.name));
+  co_return true;
 }
 
 // A round can wait many seconds for other brokers.  New producers wait for a measurement, which removes the idle ones.
@@ -246,7 +254,7 @@ Task<void> TenantUpkeep::end_periods_of_grace() {
   if (!store_.is_led_here() || services_.clock.now() < next_check_of_grace_) co_return;
   next_check_of_grace_ = services_.clock.now() + kCheckInterval;
   std::vector<TenantChange> due;
-  const std::int64_t now_ms = services_.clock.wall_ms();
+  const std::int64_t now_ms = services_.clock.expiry_ms();
   for (const auto& [name, entry] : store_.table().entries()) {
     if (!entry.tenant || entry.tenant->settings().state != TenantState::suspended) continue;
     const std::optional<std::int64_t> end = entry.tenant->settings().delete_at_ms;
@@ -280,7 +288,10 @@ Task<UsageFigures> TenantUpkeep::sweep(TenantSet::TenantPtr tenant, std::int64_t
   const FirstSweep first =
       first_sweeps_.try_emplace(tenant->name(), FirstSweep{now, store_.end_of_old_secrets()}).first->second;
   const bool has_requests = services_.get<NodeServices>().controller.creations().has_begun_by(first.time, now);
-  const bool is_swept = co_await sweep_coordinators(broker, image(), tenant->prefix());
+  bool is_swept = co_await sweep_coordinators(broker, image(), tenant->prefix());
+  const auto before = swept_.find(tenant->name());
+  const bool is_new = mark != 0 && (before == swept_.end() || before->second.swept != mark);
+  if (is_swept && is_new) is_swept = co_await sync_coordinators(broker.replicas, image(), services_.config.node_id);
   if (is_swept && !has_requests && mark == sweep_mark(*broker.replica_manager.newest_image())) left.swept = mark;
   left.directories_left = count_topics(*image(), tenant->prefix()).partitions;
   if (left.directories_left == 0) co_await sweep_log_dirs(broker.logs, services_.pool, tenant->prefix(), left);

@@ -48,6 +48,7 @@ class TenantUpkeep {
   Task<void> await_last_report();
   Task<void> create_topic();
   Task<void> apply_configured();
+  Task<bool> apply_from_file(const TenantChange& file);
   Task<void> begin_round();
   Task<void> do_round();
   Task<std::int64_t> mark_of_next_sweeps();

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "server/client/connection/broker_client.h"
+#include "server/config/tiering/upload_wait.h"
 #include "wire/schema/find_coordinator_request.h"
 #include "wire/schema/find_coordinator_response.h"
 #include "wire/schema/list_offsets_request.h"
@@ -55,10 +56,13 @@ void ask_leader(ClusterConnection& cluster, const std::string& address, const wi
   if (!response) return found.errors.push_back(response.error());
   for (const auto& topic : response->topics) {
     for (const auto& partition : topic.partitions) {
-      if (partition.error_code == ErrorCode::NONE)
-        found.offsets[{std::string(topic.name), partition.partition_index}] = partition.offset;
-      else
+      if (partition.error_code != ErrorCode::NONE) {
         found.errors.push_back(refused(partition.error_code, subject_of(topic.name, partition.partition_index)));
+        continue;
+      }
+      const PartitionKey key{topic.name, partition.partition_index};
+      found.offsets[key] = partition.offset;
+      if (request.unknown_tagged_fields.find(kUploadWaitTag)) found.upload_waits_ms[key] = partition.timestamp;
     }
   }
 }
@@ -143,6 +147,7 @@ PartitionOffsets read_offsets(ClusterConnection& cluster, const ClusterLayout& l
   for (auto& [leader, request] : requests) {
     cluster.report_progress(fmt::format("Reading offsets from broker {}", leader));
     request.replica_id = -1;
+    if (timestamp == kLatestTieredTimestamp) request.unknown_tagged_fields.add(kUploadWaitTag, {});
     request.timeout_ms = cluster.broker_timeout_ms();
     ask_leader(cluster, layout.brokers.at(leader), request, found);
   }

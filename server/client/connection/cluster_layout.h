@@ -68,10 +68,12 @@ OperationResult<CoordinatorLocation> locate_coordinator(ClusterConnection& clust
 inline constexpr std::int64_t kLatestTimestamp = -1;
 inline constexpr std::int64_t kEarliestTimestamp = -2;
 inline constexpr std::int64_t kEarliestLocalTimestamp = -4;
+inline constexpr std::int64_t kLatestTieredTimestamp = -5;
 
 struct PartitionOffsets {
-  std::map<PartitionKey, std::int64_t> offsets;  // -1 if no record is as late as the timestamp.
-  std::vector<OperationError> errors;            // Why the other partitions are missing.
+  std::map<PartitionKey, std::int64_t> offsets;          // -1 if no record is as late as the timestamp.
+  std::map<PartitionKey, std::int64_t> upload_waits_ms;  // For kLatestTieredTimestamp.  -1 if the broker does not tell.
+  std::vector<OperationError> errors;                    // Why the other partitions are missing.
 
   std::int64_t of(const PartitionKey& partition) const;  // -1 if it is missing.
 };

@@ -87,7 +87,8 @@ constexpr ConfigKey kMuirKeys[] = {
      "Whether clients may push the metrics that subscriptions ask for (KIP-714). `muir.admin.listener` exports them."},
     {"muir.connections.close.on.removal", BOOLEAN, "false", any_value(), MEDIUM, read_only, honoured,
      "Whether a connection is closed when the password, delegation token, CA or token issuer that has admitted it is "
-     "removed or replaced. Kafka keeps it. Listeners with tenants always close it, and those of controllers never."},
+     "removed or replaced. Kafka keeps it. Listeners with tenants always close it, and those of controllers never. "
+     "The connections of a deleted user are closed without this key."},
     {"muir.decoded.request.max.bytes", LONG, kNull, at_least(65536), MEDIUM, read_only, honoured,
      "How much memory the arrays of one request may use after decoding. Without a value it is a sixteenth of the "
      "memory that the process may have. Responses may use four times as much while they are built."},
@@ -136,8 +137,9 @@ constexpr ConfigKey kMuirKeys[] = {
      "this takes `broker.session.timeout.ms` for a broker and `controller.quorum.fetch.timeout.ms` for the active "
      "controller, as in Kafka."},
     {"muir.held.response.max.bytes", LONG, kNull, at_least(1), MEDIUM, read_only, honoured,
-     "How much memory responses may use that their clients do not read. Beyond it the connections that have waited "
-     "longest are closed. Without a value it is an eighth of the memory that the process may have."},
+     "How much memory responses may use that their clients do not read. As it fills up, Fetch responses have "
+     "fewer records in memory. Beyond it the connections that have waited longest are closed. Without a value it is an "
+     "eighth of the memory that the process may have."},
     {"muir.links.allowed.urls", LIST, "", any_value(), LOW, read_only, honoured,
      "The token endpoints, and the token files as `file:` URLs, that the settings of a link may name."},
     {"muir.links.aws.credentials.enable", BOOLEAN, "false", any_value(), LOW, read_only, honoured,
@@ -207,7 +209,7 @@ constexpr ConfigKey kMuirKeys[] = {
      "`max.state.bytes`."},
     {"muir.shards", INT, kNull, between(1, 1024), MEDIUM, read_only, honoured,
      "The number of threads that serve connections and partitions. Without a value it is one less than the processors "
-     "that the process may use, at least one."},
+     "that the process may use, at most one for each 256 MiB of its memory, and at least one."},
     {"muir.shards.placement", LIST, "", any_value(), LOW, read_only, honoured,
      "Puts partitions on given shards, to separate busy ones. Each entry is `topic id:partition:shard`, and shards "
      "count from 0. Other partitions are spread by a hash."},
@@ -262,6 +264,9 @@ constexpr ConfigKey kMuirKeys[] = {
      "The time between two readings in the history of usage. Give all brokers the same value."},
     {"muir.tiered.orphan.delay.ms", LONG, "86400000", at_least(0), LOW, read_only, honoured,
      "How long a broker waits before it deletes the remote segments of a topic that it has not seen since its start."},
+    {"muir.tiered.roll.ms", LONG, "3600000", at_least(1), MEDIUM, read_only, honoured,
+     "The active segment of a tiered topic is closed for its upload when its first record is this old, also without an "
+     "append. A lower `segment.ms` applies instead."},
     {"muir.tiered.secrets.key.file", STRING, kNull, any_value(), MEDIUM, read_only, honoured,
      "A file with at least 32 random characters. Users and tenants are encrypted with it and uploaded to the tiered "
      "store, for a restore. Without it they are not uploaded."},

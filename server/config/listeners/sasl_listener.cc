@@ -89,7 +89,8 @@ ConfigResult<> read_plain(const ListenerKeys& keys, const ListenerKeys& file_key
         "Listener {} accepts no PLAIN login: its section of the JAAS file has no PlainLoginModule", keys.listener()));
   else if (has_no_users)
     return invalid_config(
-        fmt::format("{} must be set, or KAFKA_OPTS must name a JAAS file: the users of PLAIN are defined there",
+        fmt::format("{} must be set, or KAFKA_OPTS must name a JAAS file: the users of PLAIN are defined there. "
+                    "A listener in muir.tenants.listeners needs neither",
                     keys.name("plain.sasl.jaas.config")));
   if (plain.jaas) to.plain_users = plain_users(*plain.jaas);
   return {};

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "server/config/files/config_text.h"
 #include "server/config/keys/schema_keys.h"
 #include "server/config/topics/group_config.h"
 #include "server/config/topics/topic_values.h"
@@ -70,6 +71,14 @@ const ConfigKey* typing_row(std::string_view name) {
   return key != nullptr ? key : find_broker_key(overridden_key(name));
 }
 
+// The arguments of a command may have a token.
+void hide_arguments(std::optional<std::string>& command) {
+  if (!command) return;
+  const std::string_view words = trim(*command);
+  const std::size_t end = words.find_first_of(" \t\n\v\f\r");
+  if (end != std::string_view::npos) command = std::string(words.substr(0, end)) + " [hidden]";
+}
+
 ConfigEntry broker_entry(const std::string& name, std::optional<std::string> value, Synonyms synonyms) {
   const ConfigKey* own = find_broker_key(name);
   const ConfigKey* key = typing_row(name);
@@ -81,6 +90,10 @@ ConfigEntry broker_entry(const std::string& name, std::optional<std::string> val
   entry.read_only = own == nullptr || own->scope == Scope::read_only;
   if (key != nullptr) entry.type = key->type;
   entry.synonyms = std::move(synonyms);
+  if (name.ends_with("muir.encryption.key.command")) {
+    hide_arguments(entry.value);
+    for (auto& synonym : entry.synonyms) hide_arguments(synonym.value);
+  }
   return entry;
 }
 

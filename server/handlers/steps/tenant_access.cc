@@ -8,6 +8,7 @@
 
 #include "server/broker/tenants/tenant_store.h"
 #include "server/errors/to_wire.h"
+#include "server/handlers/steps/deletion_requests.h"
 #include "server/metadata/image/acl_codes.h"
 #include "server/request/services.h"
 #include "wire/codec/reader.h"
@@ -187,6 +188,7 @@ Task<AccessResult> serve_tenant_access(RequestContext& ctx, std::string tenant, 
     co_return ApiError(ErrorCode::CLUSTER_AUTHORIZATION_FAILED,
                        fmt::format("Request needs {} permission.", name(operation)));
   if (request.size() > TenantStore::kAccessBytesMax) co_return AccessCall::malformed();
+  co_await prepare_to_change_access(ctx, access.tenant, access.api);
   const auto serve = [&access] { return serve_access_at_home(access); };
   co_return co_await call(*ctx.services().shards.front(), serve);
 }

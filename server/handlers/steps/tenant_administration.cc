@@ -9,6 +9,7 @@
 #include "server/broker/tenants/tenant_store.h"
 #include "server/broker/tenants/usage_history.h"
 #include "server/config/files/config_text.h"
+#include "server/handlers/steps/deletion_requests.h"
 #include "server/handlers/steps/tenant_access.h"
 #include "server/handlers/steps/tenant_delegation.h"
 #include "server/kraft/channel/node_services.h"
@@ -64,15 +65,6 @@ bool has_unused_authorities(const BrokerConfig& broker, const TenantSettings& se
   });
 }
 
-void add_keys_of_file(const BrokerConfig& broker, std::string_view name, ConfigMap& keys) {
-  const std::string prefix = fmt::format("muir.tenant.{}.", name);
-  const ConfigMap& file = broker.given();
-  std::vector<std::string> found;
-  for (auto at = file.lower_bound(prefix); at != file.end() && at->first.starts_with(prefix); ++at)
-    found.push_back(at->first.substr(prefix.size()));
-  if (!found.empty()) keys["broker.file.keys"] = join(found, ",");
-}
-
 void add_addresses(const Services& services, const Tenant& tenant, ConfigMap& keys) {
   const auto found = TenantAddresses::check(tenant, tenant_endpoints(services), services.clock.wall_ms());
   keys["broker.all.hosts"] = join(found.hosts, ",");
@@ -115,7 +107,6 @@ Task<Description> describe_at_home(Services& services, std::string name) {
   } else if (const TenantTable::Entry* const entry = store.table().find(name)) {
     description.keys = describe_tenant(name, *entry, *services.get<NodeServices>().publisher.published());
     if (entry->tenant && !entry->is_deleted()) add_addresses(services, *entry->tenant, description.keys);
-    add_keys_of_file(services.config, name, description.keys);
   } else {
     description.error = {ErrorCode::RESOURCE_NOT_FOUND, fmt::format("The tenant {} does not exist", name)};
   }
@@ -147,9 +138,16 @@ ConfigResult<TenantChange> change_of(const wire::IncrementalAlterConfigsRequest&
   return change;
 }
 
+bool changes_authorizer(const std::pair<const std::string, std::optional<std::string>>& setting) {
+  return setting.first == "acls.enable" || setting.first == "allow.everyone.if.no.acl.found" ||
+         setting.first == "super.users";
+}
+
 Task<ConfigResult<>> alter(RequestContext& ctx, const wire::IncrementalAlterConfigsRequest& request) {
   auto change = change_of(request);
   if (!change) co_return change.error();
+  if (change->replaces_settings || std::ranges::any_of(change->settings, changes_authorizer))
+    co_await prepare_to_change_access(ctx, change->name, ctx.api_key);
   TenantStore& store = ctx.services().get<TenantStore>();
   const auto make = [&store, &change] { return store.change(std::move(*change)); };
   const auto changed = co_await call(*ctx.services().shards.front(), make);

@@ -24,6 +24,7 @@
 #include "server/runtime/stop_signals.h"
 #include "server/tenancy/quota/client_quota_manager.h"
 #include "server/tenancy/quota/tenant_budget.h"
+#include "server/tenancy/tenant/listener_marks.h"
 #include "server/tenancy/tenant/tenant_cache.h"
 #include "server/transport/silence.h"
 
@@ -160,6 +161,8 @@ BrokerServer::BrokerServer(SharedServer& shared, ControllerChannel& controller, 
       log_reporter_(shared.config->node_id, hosted_, controller, lifecycle_),
       isolation_(*shared.config, hosted_, shared.publisher, lifecycle_,
                  make_dialer(*shared.shards.front(), "isolation")),
+      clock_watch_(*shared.shards.front(), *shared.config, shared.publisher, shared.clock,
+                   make_dialer(*shared.shards.front(), "clock")),
       scrubber_(*shared.config, hosted_),
       fetcher_(hosted_, static_cast<std::size_t>(shared.config->max_incremental_fetch_session_cache_slots),
                std::hash<Uuid>{}(Uuid::random())),
@@ -279,6 +282,7 @@ Task<ConfigResult<>> BrokerServer::unfence() {
   if (!unfenced) co_return unfenced;
   Shard::current()->tasks().spawn("heartbeats", lifecycle_.keep_alive());
   Shard::current()->tasks().spawn("watch for isolation", isolation_.run());
+  Shard::current()->tasks().spawn("watch the clock", clock_watch_.run());
   scrubber_.start();
   co_await stalls_->start(lifecycle_.epoch());
   if (tiering_) tiering_->start();
@@ -289,6 +293,7 @@ Task<ConfigResult<>> BrokerServer::unfence() {
 Task<ConfigResult<>> BrokerServer::register_with_cluster(std::vector<Endpoint> advertised) {
   std::vector<Uuid> dirs = logs_->online_dirs();
   std::ranges::sort(dirs);
+  lifecycle_.marks = listener_marks(*stored_image_, *shared_.config);
   const auto clean_epoch = co_await shared_.pool.run(
       [this] { return confirmed_clean_stop(*logs_, *std::exchange(stored_image_, nullptr), shared_.config->node_id); });
   co_return co_await lifecycle_.register_broker(std::move(advertised), std::move(dirs), clean_epoch);
@@ -305,6 +310,7 @@ Task<ConfigResult<>> BrokerServer::load() {
     image = co_await call(shared_.controller_shard, [&publisher] { return publisher.latest(); });
   }
   if (auto rules = check_token_rules(*shared_.config, *image); !rules) co_return rules;
+  if (auto enforced = check_acls_are_enforced(*shared_.config, *image); !enforced) co_return enforced;
   log_placement(*shared_.config, *image);
   if (on_loading) on_loading();
   // Recovery and the first cleaning must not go by the file's retention if a dynamic setting overrides it.
@@ -334,6 +340,7 @@ Task<void> BrokerServer::reconfigure(std::shared_ptr<const BrokerConfig> config)
 
 Task<void> BrokerServer::hand_over() {
   isolation_.stop();
+  clock_watch_.stop();
   if (shared_.config->controlled_shutdown_enable && !shared_.has_lost_controller) {
     co_await lifecycle_.controlled_shutdown();
   } else {

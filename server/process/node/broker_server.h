@@ -7,6 +7,7 @@
 
 #include "server/broker/cluster/auto_topic_creation.h"
 #include "server/broker/cluster/broker_lifecycle.h"
+#include "server/broker/cluster/clock_watch.h"
 #include "server/broker/cluster/isolation_watch.h"
 #include "server/broker/cluster/isr_changes.h"
 #include "server/broker/cluster/log_reporter.h"
@@ -112,6 +113,7 @@ class BrokerServer {
   ReplicaManager replicas_;
   LogReporter log_reporter_;
   IsolationWatch isolation_;
+  ClockWatch clock_watch_;
   LogScrubber scrubber_;
   Fetcher fetcher_;
   GroupCluster group_cluster_;

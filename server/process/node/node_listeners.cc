@@ -8,8 +8,6 @@
 #include "server/broker/services/broker_services.h"
 #include "server/broker/share/share_partitions.h"
 #include "server/broker/share/share_services.h"
-#include "server/config/keys/key_table.h"
-#include "server/config/keys/key_values.h"
 #include "server/config/reconfiguration.h"
 #include "server/process/node/admission_digest.h"
 #include "server/request/services.h"
@@ -24,12 +22,6 @@ constexpr std::chrono::milliseconds kFirstDrainMax{100};
 
 // A new connection waits at least so long for a data shard, however short sessions are.
 constexpr std::chrono::milliseconds kShardWaitMin{5000};
-
-std::chrono::milliseconds drain_timeout(const BrokerConfig& config) {
-  const auto values = KeyValues::parse(muir_keys(), config.effective());
-  CHECK(values);  // BrokerConfig::load() has read the same keys.
-  return values->milliseconds("muir.shutdown.drain.timeout.ms");
-}
 
 bool is_every_interface(const Endpoint& endpoint) { return endpoint.host.empty() || endpoint.host == "0.0.0.0"; }
 
@@ -179,14 +171,11 @@ Task<void> NodeListeners::begin_draining() {
     dynamic_->list_in(*passing_);
     set_.net().keep_sockets(*passing_);
   }
-  co_await set_.net().drain(NetServer::Kind::broker, std::min(kFirstDrainMax, drain_timeout(*shared_.config)));
+  co_await set_.net().drain(NetServer::Kind::broker, std::min(kFirstDrainMax, set_.drain_timeout()));
 }
 
 Task<void> NodeListeners::stop(NetServer::Kind kind) {
-  set_.tls_reload().stop();
-  const std::int32_t busy = co_await set_.net().drain(kind, drain_timeout(*shared_.config));
-  if (busy > 0)
-    log_warn("Closing connections that are busy after muir.shutdown.drain.timeout.ms", field("closed", busy));
+  const std::int32_t busy = co_await set_.drain(kind);
   if (passing_ != nullptr) passing_->closed += busy;
   co_await set_.net().stop(kind);
 }

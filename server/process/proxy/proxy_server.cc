@@ -21,8 +21,8 @@ namespace muir::server {
 namespace {
 
 // A cluster that sends slowly leaves a quarter of the memory to the other listeners.
-RequestMemory::Limits response_limits(const ProxySettings& settings, std::size_t shards) {
-  const std::int64_t bytes = settings.queued_response_bytes_max / static_cast<std::int64_t>(shards);
+RequestMemory::Limits response_limits(const ProxySettings& settings) {
+  const std::int64_t bytes = settings.queued_response_bytes_max;
   return {bytes, settings.routes.size() > 1 ? bytes - bytes / 4 : 0};
 }
 
@@ -69,7 +69,7 @@ ProxyServer::ProxyServer(ProxySettings settings)
     : settings_(std::move(settings)),
       config_(settings_.config),
       authorizer_(authorizer_of(*config_)),
-      owned_shards_(make_shards(*config_)),
+      owned_shards_(make_shards(*config_, clock_)),
       shards_(pointers(owned_shards_)),
       pool_(blocking_pool_threads(*config_)),
       request_pool_(shards_.size(), Pool::Standing::computing),
@@ -95,8 +95,9 @@ ProxyServer::ProxyServer(ProxySettings settings)
                 .groups = ServiceGroups::of(tls_, proxy_, current_authorizer_),
                 .tenants = settings_.tenant_listeners.empty() ? nullptr : &tenants_,
                 .tenant_apis = &tenant_apis_} {
+  const auto responses = std::make_shared<RequestMemory::Common>(response_limits(settings_), shards_.size());
   for (std::size_t i = 0; i < shards_.size(); ++i)
-    proxy_.shards.push_back(std::make_unique<ProxyServices::OfShard>(response_limits(settings_, shards_.size())));
+    proxy_.shards.push_back(std::make_unique<ProxyServices::OfShard>(responses));
 }
 
 // Shards may still run if the system has refused to create the thread of another one.
@@ -261,7 +262,7 @@ void ProxyServer::check_addresses() {
 
 Task<void> ProxyServer::stop_listeners() {
   co_await watch_.stop();
-  listeners_.tls_reload().stop();
+  co_await listeners_.drain(NetServer::Kind::broker);
   co_await listeners_.net().stop(NetServer::Kind::broker);
 }
 

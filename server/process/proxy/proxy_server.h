@@ -51,7 +51,7 @@ class ProxyServer {
   // Brings the problems with the addresses of tenants in the list of troubles up to date.
   void check_addresses();
 
-  // Closes every connection, and returns when every shard has ended.
+  // Finishes the requests in progress, closes every connection, and returns when every shard has ended.
   void stop();
 
   const ProxySettings& settings() const { return settings_; }

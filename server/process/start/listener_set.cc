@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "server/config/keys/key_table.h"
+#include "server/config/keys/key_values.h"
 #include "server/config/sasl_checks.h"
 #include "server/process/start/authorizer_of.h"
 #include "server/request/current_authorizer.h"
@@ -94,6 +96,20 @@ void ListenerSet::publish(ConfigPtr config) {
                                    before->allow_everyone_if_no_acl_found == config_->allow_everyone_if_no_acl_found;
   if (!has_same_authorizer && services_->has<CurrentAuthorizer>())
     services_->get<CurrentAuthorizer>().set(authorizer_of(*config_));
+}
+
+std::chrono::milliseconds ListenerSet::drain_timeout() const {
+  const auto values = KeyValues::parse(muir_keys(), config_->effective());
+  CHECK(values);  // BrokerConfig::load() has read the same keys.
+  return values->milliseconds("muir.shutdown.drain.timeout.ms");
+}
+
+Task<std::int32_t> ListenerSet::drain(NetServer::Kind kind) {
+  tls_reload_.stop();
+  const std::int32_t busy = co_await net_->drain(kind, drain_timeout());
+  if (busy > 0)
+    log_warn("Closing connections that are busy after muir.shutdown.drain.timeout.ms", field("closed", busy));
+  co_return busy;
 }
 
 }  // namespace muir::server

@@ -39,6 +39,9 @@ class ListenerSet {
   // Applies the logins, the limits and, if the process has a CurrentAuthorizer, the super users.  tls_reload() applies
   // the certificates.
   void publish(ConfigPtr config);
+  // Waits for the requests in progress, up to drain_timeout().  Returns how many connections are still busy.
+  Task<std::int32_t> drain(NetServer::Kind kind);
+  std::chrono::milliseconds drain_timeout() const;
 
  private:
   Task<void> follow_limits();

@@ -49,7 +49,7 @@ SharedServer::SharedServer(BrokerConfig configuration, StorageDirectories storag
     : config(std::make_shared<const BrokerConfig>(std::move(configuration))),
       directories(std::move(storage_directories)),
       authorizer(authorizer_of(*config)),
-      owned_shards(make_shards(*config)),
+      owned_shards(make_shards(*config, clock)),
       shards(pointers(owned_shards)),
       listener_shard(ShardId{static_cast<std::uint32_t>(shards.size())}, std::string(kListenerShardName), clock),
       serving_shards(followed_by(shards, listener_shard)),

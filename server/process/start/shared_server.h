@@ -19,6 +19,7 @@
 #include "server/metadata/publishing/metadata_publisher.h"
 #include "server/net/current_tls.h"
 #include "server/process/start/storage_directories.h"
+#include "server/runtime/confirmed_clock.h"
 #include "server/runtime/pool.h"
 #include "server/runtime/shard.h"
 #include "server/tenancy/audit/audit_log.h"
@@ -60,7 +61,7 @@ struct SharedServer {
   // Held until the LogManager takes its own locks: another process may write to an unlocked directory.
   std::vector<std::unique_ptr<storage::DiskLock>> log_dir_locks;
   std::unique_ptr<storage::DiskLock> metadata_lock;  // Null if metadata.log.dir is one of log.dirs.
-  const Clock& clock = system_clock();
+  ConfirmedClock clock{system_clock()};
   storage::PosixDisk disk{holds_credentials};  // For the metadata log, which the controller's thread syncs itself.
   const auth::Authorizer authorizer;
   AuditLog audit{clock};
