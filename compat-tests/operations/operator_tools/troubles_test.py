@@ -30,7 +30,9 @@ class Commands(TroubleCase):
         first, *others = self.nodes(4)
         for broker in others:
             self.enterContext(frozen(broker))
-        warnings = " ".join(result_of(first, "cluster", "health")["warnings"])
+        health = result_of(first, "cluster", "health")
+        self.assertEqual((health["is_healthy"], health["state"]), (False, "unknown"))
+        warnings = " ".join(health["warnings"])
         self.assertEqual(re.findall(r"troubles of broker (\d) are unknown", warnings), ["2", "3", "4"])
         self.assertIn("troubles of broker 2 are unknown", result_of(first, "cluster", "wait", "--max-seconds", "1")["obstacle"])
         self.assertTrue(result_of(first, "cluster", "wait", "--ignore", "unknown")["is_healthy"])

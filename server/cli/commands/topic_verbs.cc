@@ -180,17 +180,23 @@ void show_cluster(const json::value& result, Report& report) {
                                            {"SUPPORTED-MAX", "supported_max"}});
 }
 
+std::string healthy_text(const json::value& state) {
+  return state == "healthy" ? "yes" : state == "degraded" ? "no" : "unknown";
+}
+
 void show_health(const json::value& result, Report& report) {
-  report.add_fields(result, {{"Healthy", "is_healthy", cell_text,
-                              [](const json::value& health) { return !health.at("is_healthy").as_bool(); }},
-                             {"Brokers", "broker_count"},
-                             {"Missing brokers", "missing_brokers"},
-                             {"Active controller", "has_active_controller"},
-                             {"Missing controllers", "missing_controllers"},
-                             {"Topics", "topic_count"},
-                             {"Partitions", "partition_count"},
-                             {"Offline", "offline_partitions", count_text},
-                             {"Under-replicated", "under_replicated_partitions", count_text}});
+  const bool is_partial = result.at("is_partial").as_bool();
+  report.add_fields(
+      result,
+      {{"Healthy", "state", healthy_text, [](const json::value& health) { return !health.at("is_healthy").as_bool(); }},
+       {"Brokers", "broker_count"},
+       {"Missing brokers", "missing_brokers"},
+       {"Active controller", "has_active_controller"},
+       {"Missing controllers", "missing_controllers"},
+       {is_partial ? "Topics, at least" : "Topics", "topic_count"},
+       {is_partial ? "Partitions, at least" : "Partitions", "partition_count"},
+       {is_partial ? "Offline, at least" : "Offline", "offline_partitions", count_text},
+       {is_partial ? "Under-replicated, at least" : "Under-replicated", "under_replicated_partitions", count_text}});
   for (const auto& [title, key] :
        {std::pair("OFFLINE", "offline_partitions"), std::pair("UNDER-REPLICATED", "under_replicated_partitions")}) {
     if (!result.at(key).as_array().empty()) report.add_table(result.at(key), with_replicas({{title, "topic"}}));

@@ -177,6 +177,16 @@ std::vector<auth::Acl> acls_without(std::vector<auth::Acl> acls, const std::vect
 
 }  // namespace
 
+OperationResult<std::vector<std::string>> read_names_with_acls(ClusterConnection& cluster, auth::ResourceType type) {
+  auth::Acl filter = any_acl();
+  filter.resource_type = type;
+  const auto acls = read_acls(cluster, filter);
+  if (!acls) return acls.error();
+  std::set<std::string> names;
+  for (const auth::Acl& acl : *acls) names.insert(acl.resource_name);
+  return std::vector(names.begin(), names.end());
+}
+
 JsonResult list_acls(ClusterConnection& cluster, const AclFields& filter) {
   const auto parsed = parse(filter, any_acl(), auth::PatternType::MATCH);
   if (!parsed) return parsed.error();

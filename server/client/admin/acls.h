@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "auth/acl/operation.h"
 #include "server/client/connection/cluster_connection.h"
 
 namespace muir::server::operations {
@@ -33,5 +34,8 @@ JsonResult remove_acls(ClusterConnection& cluster, const AclFields& filter);
 
 // Adds `acls`, and then removes all others.  It removes none if the cluster refuses one.
 JsonResult replace_acls(ClusterConnection& cluster, const std::vector<AclFields>& acls);
+
+// Returns the names and prefixes that the ACLs of this type have.
+OperationResult<std::vector<std::string>> read_names_with_acls(ClusterConnection& cluster, auth::ResourceType type);
 
 }  // namespace muir::server::operations

@@ -10,6 +10,7 @@
 #include "server/client/admin/liveness.h"
 #include "server/client/admin/metadata_quorum.h"
 #include "server/client/admin/tenants.h"
+#include "server/client/admin/whole_view.h"
 #include "server/client/connection/cluster_layout.h"
 #include "server/config/tenant_resource.h"
 #include "wire/schema/api_versions_request.h"
@@ -183,12 +184,20 @@ JsonResult check_cluster_health(ClusterConnection& cluster) {
   json::array tenants;
   for (const auto& [name, problem] : problems ? *problems : ConfigMap())
     tenants.push_back(json::object{{"tenant", json_text(name)}, {"problem", json_text(problem)}});
-  const bool is_healthy = offline.empty() && under_replicated.empty() && missing.empty() &&
-                          has_controller.value_or(true) && controllers.empty() && tenants.empty() && troubles.empty();
+  const bool has_no_fault = offline.empty() && under_replicated.empty() && missing.empty() &&
+                            has_controller.value_or(true) && controllers.empty() && tenants.empty() && troubles.empty();
+  const auto whole = check_sees_all_topics(cluster);
+  const bool is_partial =
+      !whole || std::ranges::count(errors, OperationError::Cause::unreachable, &OperationError::cause) > 0;
+  if (!whole) errors.push_back(whole.error());
   json::array warnings;
   if (!problems) add_warnings(warnings, {problems.error()});
   add_warnings(warnings, errors);
-  return json::object{{"is_healthy", is_healthy},
+  return json::object{{"is_healthy", has_no_fault && !is_partial},
+                      {"state", !has_no_fault ? "degraded"
+                                : is_partial  ? "unknown"
+                                              : "healthy"},
+                      {"is_partial", is_partial},
                       {"broker_count", std::ssize(layout->brokers)},
                       {"topic_count", std::ssize(layout->topics)},
                       {"partition_count", partition_count},

@@ -19,13 +19,14 @@ JsonResult describe_cluster(ClusterConnection& cluster);
 // broker responds.
 JsonResult describe_log_dirs(ClusterConnection& cluster);
 
-// {"is_healthy", "broker_count", "topic_count", "partition_count",
+// {"is_healthy", "state", "is_partial", "broker_count", "topic_count", "partition_count",
 //  "missing_brokers": [ID], "has_active_controller", "missing_controllers": [ID],
 //  "offline_partitions": [PARTITION], "under_replicated_partitions": [PARTITION],
 //  "tenant_problems": [{"tenant", "problem"}], "troubles": [see broker_troubles.h], "warnings"}
 // PARTITION is {"topic", "partition", "leader", "replicas": [ID], "isr": [ID]}.  A missing broker has replicas and is
-// not running, or it does not respond (liveness.h).  The cluster is healthy if the six lists are empty, unless it has
-// no active controller.  Only topics that may be described count.
+// not running, or it does not respond (liveness.h).  The state is "degraded" if one of the six lists has an entry, or
+// there is no active controller.  Otherwise it is "healthy", or "unknown" if the result is partial: topics may be
+// hidden, or a broker has not responded.
 JsonResult check_cluster_health(ClusterConnection& cluster);
 
 }  // namespace muir::server::operations

@@ -7,10 +7,9 @@
 
 #include "server/client/admin/json_values.h"
 #include "server/client/admin/transactions.h"
+#include "server/client/admin/whole_view.h"
 #include "wire/schema/describe_producers_request.h"
 #include "wire/schema/describe_producers_response.h"
-#include "wire/schema/describe_transactions_request.h"
-#include "wire/schema/describe_transactions_response.h"
 #include "wire/schema/write_txn_markers_request.h"
 #include "wire/schema/write_txn_markers_response.h"
 
@@ -72,13 +71,7 @@ OperationResult<std::vector<std::int32_t>> read_coordinator_epochs(ClusterConnec
         "This listener does not show the coordinators. Use that of the operator, and the stored name of the topic.");
   if (!topic) return topic.error();
   if (!layout->leaders_of(**topic)) return refused(ErrorCode::COORDINATOR_NOT_AVAILABLE, "topic " + name);
-  const std::string any_id = Uuid::random().to_string();
-  const auto probe = cluster.call<wire::DescribeTransactionsResponse>(
-      kAnyBroker, wire::DescribeTransactionsRequest{.transactional_ids = {any_id}});
-  if (!probe) return probe.error();
-  for (const auto& one : probe->transaction_states)
-    if (one.error_code == ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
-      return refused(one.error_code, "all transactional ids");
+  if (const auto whole = check_sees_all_transactions(cluster); !whole) return whole.error();
   std::vector<std::int32_t> epochs;
   for (const auto& [index, partition] : (*topic)->partitions) epochs.push_back(partition.leader_epoch);
   return epochs;

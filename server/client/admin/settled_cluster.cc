@@ -10,6 +10,7 @@
 #include "server/client/admin/broker_troubles.h"
 #include "server/client/admin/json_values.h"
 #include "server/client/admin/metadata_quorum.h"
+#include "server/client/admin/whole_view.h"
 #include "server/client/connection/cluster_layout.h"
 #include "server/runtime/trouble_kinds.h"
 #include "wire/schema/elect_leaders_request.h"
@@ -114,12 +115,14 @@ Obstacle find_obstacle(ClusterConnection& cluster, VoterWatch& voters, const Set
   if (auto found = replicas_behind(*layout); !found->empty()) return found;
   std::string trouble = blocking_trouble(read_troubles(cluster, *layout, {}, errors), options.ignored_troubles);
   if (trouble.empty()) trouble = unknown_troubles(errors, options.ignored_troubles);
-  if (!trouble.empty() || !options.elects_leaders) return trouble;
-  return elect_preferred_leaders(cluster, *layout);
+  if (!trouble.empty()) return trouble;
+  if (const auto whole = check_sees_all_topics(cluster); !whole) return whole.error();
+  return options.elects_leaders ? elect_preferred_leaders(cluster, *layout) : Obstacle(std::string());
 }
 
 bool is_permanent(const OperationError& error) {
-  return error.code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED || error.code == ErrorCode::UNSUPPORTED_VERSION;
+  return error.code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED || error.code == ErrorCode::TOPIC_AUTHORIZATION_FAILED ||
+         error.code == ErrorCode::UNSUPPORTED_VERSION;
 }
 
 }  // namespace

@@ -19,7 +19,7 @@ struct SettleOptions {
 
 // Blocks until one node may stop: every replica is in sync, no trouble blocks a stop, and every voter has had the whole
 // metadata log at some time since the call began.  Failed connections and elections are waited for, too, and are the
-// error if they last.
+// error if they last.  Fails if topics may be hidden from the principal.
 // {"is_healthy", "obstacle", "waited_ms", "warnings"}
 // "obstacle" is null, or a text that says what was missing when the time ran out.
 JsonResult wait_until_settled(ClusterConnection& cluster, const SettleOptions& options);

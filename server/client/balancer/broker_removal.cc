@@ -7,6 +7,7 @@
 
 #include "server/client/admin/cluster.h"
 #include "server/client/admin/json_values.h"
+#include "server/client/admin/whole_view.h"
 #include "wire/schema/describe_cluster_request.h"
 #include "wire/schema/describe_cluster_response.h"
 #include "wire/schema/describe_log_dirs_request.h"
@@ -91,6 +92,7 @@ OperationResult<Plan> plan_removal(const ClusterLoad& load, BrokerId leaving) {
 }
 
 OperationResult<> check_removal(ClusterConnection& cluster, const ClusterState& state, BrokerId id) {
+  if (auto whole = operations::check_sees_all_topics(cluster); !whole) return whole;
   if (state.layout.brokers.contains(id) && state.layout.brokers.size() == 1)
     return operations::invalid_argument(fmt::format("Broker {} is the only one that runs.", id));
   const auto overview = operations::describe_cluster(cluster);

@@ -15,6 +15,7 @@
 #include "server/client/admin/json_values.h"
 #include "server/client/admin/liveness.h"
 #include "server/client/admin/tenants.h"
+#include "server/client/admin/whole_view.h"
 #include "server/client/balancer/cluster_state.h"
 #include "server/client/doctor/client_file.h"
 #include "server/client/doctor/rules.h"
@@ -90,6 +91,9 @@ class Examination {
     facts_.lacks_active_controller = !liveness.has_active_controller.value_or(true);
     facts_.missing_controllers.assign(liveness.missing_controllers.begin(), liveness.missing_controllers.end());
     state_.layout = std::move(*layout);
+    const auto whole = operations::check_sees_all_topics(cluster);
+    sees_all_topics_ = whole.has_value();
+    if (!whole) errors_.push_back(whole.error());
     if (!facts_.lacks_active_controller) read_state(cluster);
     for (const balancer::BrokerId id : liveness.silent_brokers) {
       state_.layout.brokers.erase(id);
@@ -118,7 +122,7 @@ class Examination {
 
   json::value result() const {
     json::array findings;
-    bool is_healthy = troubles_.empty();
+    bool is_healthy = sees_all_topics_ && troubles_.empty();
     for (const json::value& trouble : troubles_) {
       findings.push_back(
           json::object{{"rule", trouble.at("kind")},
@@ -296,6 +300,7 @@ class Examination {
   bool has_tenants_ = false;  // The broker describes them to this client.
   json::array tiered_topics_;
   json::array troubles_;
+  bool sees_all_topics_ = true;
   std::vector<Subject> subjects_;
   std::vector<OperationError> errors_;
 };

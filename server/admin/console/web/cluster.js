@@ -15,18 +15,19 @@ const usedShare = (dir) => 1 - dir.usable_bytes / dir.total_bytes;
 function healthTiles(health) {
   const [offline, underReplicated] = [health.offline_partitions.length, health.under_replicated_partitions.length];
   const lacksController = health.has_active_controller === false;
-  const tone = health.is_healthy ? "good" : offline > 0 || lacksController ? "bad" : "warning";
+  const tone = { healthy: "good", unknown: "muted" }[health.state] ?? (offline > 0 || lacksController ? "bad" : "warning");
+  const count = (number) => (health.is_partial ? "≥ " : "") + format.integer(number);
   return tiles([
-    ["Cluster", health.is_healthy ? "Healthy" : "Degraded", tone],
+    ["Cluster", { healthy: "Healthy", degraded: "Degraded", unknown: "Unknown" }[health.state], tone],
     ["Brokers", health.broker_count],
     health.missing_brokers.length > 0 && ["Missing brokers", nodes(health.missing_brokers), "bad"],
     lacksController && ["Active controller", "none", "bad"],
     health.missing_controllers.length > 0 && ["Missing controllers", nodes(health.missing_controllers), "warning"],
     health.tenant_problems.length > 0 && ["Tenants with problems", format.list(health.tenant_problems.map((one) => one.tenant)), "bad"],
-    ["Topics", format.integer(health.topic_count)],
-    ["Partitions", format.integer(health.partition_count)],
-    ["Under-replicated", format.integer(underReplicated), underReplicated > 0 && "warning"],
-    ["Offline", format.integer(offline), offline > 0 && "bad"],
+    ["Topics", count(health.topic_count)],
+    ["Partitions", count(health.partition_count)],
+    ["Under-replicated", count(underReplicated), underReplicated > 0 && "warning"],
+    ["Offline", count(offline), offline > 0 && "bad"],
   ].filter(Boolean));
 }
 
