@@ -81,7 +81,7 @@ class TenantAudit(unittest.TestCase):
         self.assertNotRegex("\n".join(lines), "plans|zenith|acme")
         self.assertNotRegex("\n".join(self.lines_until(files["zenith"], "plans")), "refused|orders|admin|Denied login|acme|zenith")
         self.assertIn(f"{denial} tenant=acme\n", self.broker.log.read_text())
-        self.assertRegex(self.broker.log.read_text(), "Failed authentication .* tenant=acme ")
+        self.assertRegex(self.broker.log.read_text(), r"Failed authentication .* tenant=acme user=\w+ ")
 
     def test_the_right_password_of_a_user_outside_the_tenant_looks_like_a_wrong_one(self) -> None:
         file = self.create("curious")

@@ -16,6 +16,7 @@
 #include "server/admin/http/client_address.h"
 #include "server/admin/http/http_stream.h"
 #include "server/admin/http/response_body.h"
+#include "server/runtime/claimed_user_field.h"
 #include "server/runtime/log.h"
 #include "server/runtime/printed_address.h"
 
@@ -228,7 +229,9 @@ HttpResponse HttpServer::respond_to_operator(ReceivedRequest& received) {
     }
     if (response.status == 401 && !received.authorization.empty()) {
       const std::lock_guard one_at_a_time(wrong_passwords_);
-      log_info("Failed authentication", field("listener", "muir.admin.listener"));
+      const auto given = BasicCredentials::parse(received.authorization);
+      log_info("Failed authentication", field("listener", "muir.admin.listener"),
+               field("client", received.request.peer), claimed_user_field(given ? given->name : ""));
       std::this_thread::sleep_for(kWrongPasswordDelay);
     }
   }

@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "server/runtime/claimed_user_field.h"
 #include "server/runtime/log.h"
 
 namespace muir::server {
@@ -30,7 +31,7 @@ std::optional<HttpResponse> SharedAdmission::respond(ReceivedRequest& received, 
   if (++handlers_ > kHandlersMax) return too_many_requests("Too many requests are in progress.");
   const auto handler = log_in_(*given, request);
   if (!handler) {
-    if (handler.error().status == 401) log_failure(request.peer);
+    if (handler.error().status == 401) log_failure(request.peer, given->name);
     return handler.error();
   }
   guesses_.succeeded(*attempt);
@@ -40,11 +41,11 @@ std::optional<HttpResponse> SharedAdmission::respond(ReceivedRequest& received, 
   return (*handler)(request);
 }
 
-void SharedAdmission::log_failure(const std::string& peer) {
+void SharedAdmission::log_failure(const std::string& peer, const std::string& user) {
   const std::lock_guard lock(log_mutex_);
   if (log_limiter_.admits(system_clock().now())) {
     log_info("Failed authentication", field("listener", "muir.admin.listener"), field("client", peer),
-             field("not_logged_before", log_limiter_.left_out()));
+             claimed_user_field(user), field("not_logged_before", log_limiter_.left_out()));
   }
 }
 

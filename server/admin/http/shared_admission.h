@@ -30,7 +30,7 @@ class SharedAdmission {
                                       const AdminUsers& users);
 
  private:
-  void log_failure(const std::string& peer);
+  void log_failure(const std::string& peer, const std::string& user);
 
   const UserLogin log_in_;
   GuessLimiter guesses_;

@@ -24,6 +24,7 @@
 #include "server/request/services.h"
 #include "server/request/tenancy.h"
 #include "server/request/tenant_field.h"
+#include "server/runtime/claimed_user_field.h"
 #include "server/runtime/cpu_account.h"
 #include "server/runtime/log.h"
 #include "server/runtime/metrics/shard_metrics.h"
@@ -106,7 +107,7 @@ Task<SaslOutcome> refuse(Services& services, Session& session, std::string user,
                          std::string reason) {
   if (message.empty()) message = wrong_credentials(session.sasl->what(), session.sasl->mechanism());
   audit_failure(services, session, user, message);
-  co_await fail_authentication(session, std::move(reason));
+  co_await fail_authentication(session, std::move(reason), std::move(user));
   SaslOutcome outcome;
   outcome.has_failed = true;
   outcome.is_retriable = message == kVerifierUnavailable || message == kIssuerUnavailable ||
@@ -263,10 +264,10 @@ std::unique_ptr<auth::SaslExchange> begin_exchange(Services& services, Session& 
                                                services.config.value(kOldClientsKey) == "true");
 }
 
-Task<void> fail_authentication(Session& session, std::string reason) {
+Task<void> fail_authentication(Session& session, std::string reason, std::string user) {
   if (may_log_failure(session)) {
     log_info("Failed authentication", field("client", session.client()), field("listener", session.listener_name),
-             tenant_field(session), field("mechanism", session.sasl->mechanism()),
+             tenant_field(session), claimed_user_field(user), field("mechanism", session.sasl->mechanism()),
              field("during", session.sasl->what()), field("why", reason));
   }
   count_event(session.listener_name,

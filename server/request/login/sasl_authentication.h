@@ -37,8 +37,8 @@ struct SaslOutcome {
 Task<SaslOutcome> authenticate(Services& services, Session& session, ByteView token);
 
 // Delays and closes the session in the same way for a failure that is not caused by a token.  The session is closed
-// after the response.
-Task<void> fail_authentication(Session& session, std::string reason);
+// after the response.  `user` is the name that the client has claimed, if any.
+Task<void> fail_authentication(Session& session, std::string reason, std::string user = {});
 
 // Returns the response to SaslHandshake or SaslAuthenticate, but closes the connection of librdkafka instead of sending
 // NETWORK_EXCEPTION.  librdkafka fails all its waiting requests with that code, which is fatal for some consumers.
