@@ -59,5 +59,15 @@ TEST(ClientConfig, NamesTheWrongSettingButNoSecret) {
   EXPECT_FALSE(read_client_config("/nowhere/at/all"));
 }
 
+TEST(ClientConfig, NamesAMisspeltKeyOfTheLogin) {
+  const std::string sasl = "security.protocol=SASL_PLAINTEXT\n";
+  EXPECT_NE(
+      failure_of(sasl + "sasl.mechansim=PLAIN\n").find("sasl.mechansim is unknown (did you mean sasl.mechanism?)"),
+      std::string::npos);
+  const std::string other = failure_of(sasl + "sasl.mechanism=PLAIN\nsasl.jass.config=hush\n");
+  EXPECT_NE(other.find("sasl.jass.config is unknown"), std::string::npos);
+  EXPECT_EQ(other.find("hush"), std::string::npos);
+}
+
 }  // namespace
 }  // namespace muir::server
