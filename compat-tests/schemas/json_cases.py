@@ -129,6 +129,23 @@ class JsonSchema(RegistryCase):
                                    (r"^\p{Script=Greek}{2}$", "αβ", "αβγ"), (r"^[\p{L} ]{1,50}$", "Zoë E", "1")):
             self.assertEqual(self.validity({"pattern": pattern}, [good, bad]), [True, False], pattern)
 
+    def test_half_of_a_letter_counts_as_one_letter(self) -> None:
+        texts = ["\ud83d", "\ude00", "😀", "\ude00\ud83d", "\ud83d😀", "\\ud83d"]
+        self.assertEqual(self.validity({"maxLength": 1}, texts), [True] * 3 + [False] * 3)
+        self.assertEqual(self.validity({"minLength": 2}, texts), [False] * 3 + [True] * 3)
+
+    def test_a_closed_branch_gains_a_property_that_no_other_branch_has(self) -> None:
+        def contact(*postal: str, is_inline: bool) -> dict[str, Any]:
+            kinds = {kind: closed(**{name: {"type": "string"} for name in ("name", *names)}) | {"required": ["name"]}
+                     for kind, names in (("letter", postal), ("call", ("phone",)))}
+            return {"oneOf": list(kinds.values()) if is_inline else [{"$ref": f"#/$defs/{kind}"} for kind in kinds], "$defs": kinds}
+
+        for is_inline in True, False:
+            subject = f"contacts-{is_inline}"
+            self.registry.add(subject, contact("street", "town", is_inline=is_inline), "JSON")
+            for names, is_compatible in (("street", "town", "floor"), True), (("street",), False), (("street", "town", "phone"), False):
+                self.assertEqual(not self.registry.problems(subject, contact(*names, is_inline=is_inline), "JSON"), is_compatible, names)
+
     def test_a_pattern_that_cannot_be_checked_is_named_and_rejects_nothing(self) -> None:
         ahead = {"pattern": "^(?!x)"}
         for schema in (ahead, {"not": ahead}, {"oneOf": [ahead, {"minLength": 1}]}, {"if": ahead, "then": False},

@@ -235,9 +235,13 @@ class JsonComparison {
         if ((type & types & possible_types(one, path)) == 0) continue;
         const auto covers_case = [&](Rule branch) { return tries(branch, one, path, type); };
         const auto is_excluded = [&](Rule other) {
-          return are_disjoint(other, one, path, type) || (uses_one_of && std::ranges::any_of(cases, [&](Rule sibling) {
-                                                            return sibling != one && includes(sibling, other, path);
-                                                          }));
+          const auto is_in_sibling = [&](Rule values) {
+            return uses_one_of && values != nullptr && std::ranges::any_of(cases, [&](Rule sibling) {
+                     return sibling != one && includes(sibling, values, path);
+                   });
+          };
+          return are_disjoint(other, one, path, type) || is_in_sibling(other) ||
+                 is_in_sibling(within_closed(other, one));
         };
         if (std::ranges::none_of(branches, covers_case)) {
           const auto has_type = [&](Rule branch) { return (possible_types(branch, path) & type) != 0; };
@@ -252,6 +256,32 @@ class JsonComparison {
       }
     }
     return true;
+  }
+
+  // Returns a rule that accepts at least the values of `rule` that `closed` accepts too, because it forbids the same
+  // properties.  Returns null if `closed` allows any names.
+  Rule within_closed(Rule rule, Rule closed) {
+    const auto target_of = [this](Rule one) {
+      for (; one->properties.empty() && one->all_of.size() == 1; one = one->all_of.front()) out_.budget.spend();
+      return one;
+    };
+    rule = target_of(rule);
+    closed = target_of(closed);
+    const Rule forbidden = closed->other_properties;
+    if (forbidden == nullptr || forbidden->types != 0 || !closed->pattern_properties.empty()) return nullptr;
+    const auto [entry, is_new] = narrowed_.try_emplace({rule, closed});
+    JsonRule& narrow = entry->second;
+    if (!is_new) return &narrow;
+    out_.budget.spend(sizeof(JsonRule) + 64 * (closed->properties.size() + rule->required.size()));  // About its bytes.
+    narrow.types = rule->types;
+    narrow.required = rule->required;
+    narrow.other_properties = forbidden;
+    for (const auto& [name, own] : closed->properties) {
+      const auto named = rule->properties.find(name);
+      const Rule rest = rule->pattern_properties.empty() ? rule->other_properties : nullptr;
+      narrow.properties[name] = named != rule->properties.end() ? named->second : rest != nullptr ? rest : own;
+    }
+    return &narrow;
   }
 
   unsigned possible_types(Rule rule, const FieldPath& path) {
@@ -302,6 +332,7 @@ class JsonComparison {
   bool is_exact_ = false;
   std::set<Question> assumed_, refuted_;
   std::vector<Question> assumptions_;  // In their order.
+  std::map<std::pair<Rule, Rule>, JsonRule> narrowed_;
 };
 
 }  // namespace

@@ -327,14 +327,14 @@ std::string_view JsonSchema::record_name(ByteView) const { return json_members::
 
 // Printing the parsed value would round numbers.
 std::string JsonSchema::decode(ByteView payload) const {
-  read_json_text(as_text(payload));
+  read_json_record(as_text(payload));
   std::string text(as_text(payload));
   std::erase_if(text, [](char c) { return c == '\n' || c == '\r'; });
   return text;
 }
 
 std::string JsonSchema::encode(std::string_view json, std::string_view) const {
-  read_json_text(json);
+  read_json_record(json);
   return without_json_spaces(json);
 }
 

@@ -99,6 +99,26 @@ boost::json::value read_json_text(std::string_view text, const boost::json::stor
   return parser.handler().stack.release();
 }
 
+boost::json::value read_json_record(std::string_view text, const boost::json::storage_ptr& memory) {
+  constexpr std::size_t kEscapeBytes = 6;
+  const auto is_half = [text](std::size_t at, std::string_view second_digits) {
+    const std::string_view escape = text.substr(at, kEscapeBytes);
+    return escape.size() == kEscapeBytes && (escape.starts_with("\\ud") || escape.starts_with("\\uD")) &&
+           second_digits.find(escape[3]) != std::string_view::npos &&
+           escape.find_first_not_of("0123456789abcdefABCDEF", 4) == std::string_view::npos;
+  };
+  std::string whole;
+  for (std::size_t at = text.find('\\'); at != std::string_view::npos; at = text.find('\\', at + 2)) {
+    if (is_half(at, "89abAB") && is_half(at + kEscapeBytes, "cdefCDEF")) {
+      at += kEscapeBytes;
+    } else if (is_half(at, "89abcdefABCDEF")) {
+      if (whole.empty()) whole = text;
+      whole.replace(at, kEscapeBytes, "\\ufffd");
+    }
+  }
+  return read_json_text(whole.empty() ? text : std::string_view(whole), memory);
+}
+
 std::string print_json(const boost::json::value& value, JsonOrder order) {
   std::string out;
   append_json(value, order, out);

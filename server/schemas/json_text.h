@@ -12,6 +12,9 @@ namespace muir::server {
 boost::json::value read_json_text(std::string_view text, const boost::json::storage_ptr& memory = {},
                                   bool allows_comments = false);
 
+// The same for a record.  JavaScript and Python write half of a letter in UTF-16 as an escape, which is read as U+FFFD.
+boost::json::value read_json_record(std::string_view text, const boost::json::storage_ptr& memory = {});
+
 enum class JsonOrder {
   as_given,
   sorted,

@@ -250,7 +250,7 @@ void JsonSchema::validate(ByteView payload) const {
   for (const auto& [text, pattern] : patterns_)
     pattern_steps = std::max(pattern_steps, pattern.steps_for(std::min(payload.size(), kSmallRecordBytes)));
   StepBudget budget{StepBudget::for_payload(payload.size()).left + kStepsPerRule * rules_.size() + pattern_steps};
-  JsonValidator(budget, true).accepts(&rules_.front(), read_json_text(as_text(payload), &memory), Comparison::kTop);
+  JsonValidator(budget, true).accepts(&rules_.front(), read_json_record(as_text(payload), &memory), Comparison::kTop);
 }
 
 }  // namespace muir::server
