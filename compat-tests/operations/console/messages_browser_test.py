@@ -201,6 +201,19 @@ class Messages(unittest.TestCase):
         self.assertEqual([(line["value"], line.get("value_encoding")) for line in lines],
                          [(None, None), ("", None), ("/w==", "base64"), (' @a,"b"\nc', None), ("=1+1", None)])
 
+    def test_a_search_counts_and_exports_more_matches_than_the_list_keeps(self) -> None:
+        self.node.create_topic("many")
+        self.node.produce("many", 0, [b"match %d" % number if number % 2 else b"other" for number in range(2400)])
+        self.open("many")
+        self.browser.click("[name=limit] option", "500")
+        self.search("Text", "match")
+        self.browser.find("p", "500 messages found.")
+        rows = csv.DictReader(io.StringIO(self.downloaded("Export CSV", "many.csv").decode("utf-8-sig")))
+        self.assertEqual([row["value"] for row in rows], [f"match {number}" for number in range(1, 2400, 2)])
+        for text in "1,000 messages found.", "1,200 messages found. Searched all":
+            self.browser.click("button", "Continue")
+            self.browser.find("p", text)
+
     def test_the_tail_shows_only_new_matches(self) -> None:
         self.node.create_topic("logs")
         self.node.produce("logs", 0, [b"old error"])

@@ -13,6 +13,7 @@ import unittest
 import uuid
 from typing import Any
 
+from harness.commands import must_muir
 from harness.console_node import AUTHORIZER, WRITABLE, Console, ConsoleNode
 from harness.fake_registry import FakeRegistry, framed
 from harness.polling import eventually
@@ -146,6 +147,32 @@ class Searches(unittest.TestCase):
             searched += page["searched"]["offsets"]
             self.assertEqual(searched + page["remaining"], 6)
         self.assertEqual(searched, 6)
+
+    def test_a_range_of_time_is_judged_by_the_time_of_each_record(self) -> None:
+        node.create_topic("late", 3)
+        chance = random.Random(2)
+        times = [LATER_MS + step + chance.choice((0, 0, 0, -40, 150)) for step in range(200)]
+        for number, timestamp in enumerate(times):
+            node.produce("late", number % 3, [b"%d" % number], timestamp)
+        for _ in range(12):
+            since, until = sorted(chance.sample(range(LATER_MS - 50, LATER_MS + 360), 2))
+            wanted = [str(number) for number, timestamp in enumerate(times) if since <= timestamp < until and "1" in str(number)]
+            self.assertCountEqual(texts(*node.pages("late", text="1", offset=f"s@{since}", until=f"s@{until}", limit=7)), wanted)
+            printed = must_muir("consume", "late", "-b", node.broker.address, "--text", "1", "--since", since, "--until", until)
+            self.assertCountEqual(printed.split(), wanted)
+
+    def test_an_open_transaction_is_named(self) -> None:
+        node.create_topic("held", 2)
+        node.produce("held", 0, [b"needle"])
+        self.assertEqual(node.get("topics/held/messages", text="needle")["warnings"], [])
+        node.client.until(lambda response: response.error_code == "NONE", "FindCoordinator", 3, key="t", key_type=1)
+        found = node.client.must("InitProducerId", 4, transactional_id="holder", transaction_timeout_ms=600_000)
+        node.produce_batch("held", 1, record_batch([b"open"], NOW_MS, (found.producer_id, found.producer_epoch, 0), TRANSACTIONAL), "holder")
+        node.produce("held", 1, [b"needle"])
+        (page,) = node.pages("held", text="needle")
+        self.assertEqual((texts(page), len(page["warnings"])), (["needle"], 1))
+        self.assertIn("open transaction hides the newest messages of partition 1", page["warnings"][0])
+        self.assertEqual(node.get("topics/held/messages", text="needle", partition=0)["warnings"], [])
 
     def test_bad_input_names_its_cause(self) -> None:
         for name, value in (("regex", "("), ("regex", r"\pL{999}"), ("text", "x" * 1001), ("field", "a["), ("field", "a: 1"), ("in", "x"),

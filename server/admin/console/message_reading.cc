@@ -24,6 +24,8 @@ std::string partition_names(std::span<const std::int32_t> all) {
   return fmt::format("partition{} {}{}", all.size() > 1 ? "s" : "", fmt::join(named, ", "), others);
 }
 
+bool is_time(const RangeBound& bound) { return bound.choice.kind == OffsetChoice::Kind::timestamp; }
+
 // One request for messages.
 class MessageReading {
  public:
@@ -39,7 +41,11 @@ class MessageReading {
     if (query_.partition >= reader_.partition_count()) return no_such_partition(topic_, *query_.partition);
     std::vector<std::int32_t> partitions(query_.partition ? 1 : static_cast<std::size_t>(reader_.partition_count()));
     std::iota(partitions.begin(), partitions.end(), query_.partition.value_or(0));
-    rest_ = spans_ = find_spans(reader_, partitions, query_.from, query_.until);
+    // A record of the searched time can follow any later one.
+    RangeBound until = query_.until;
+    if (!query_.filter.is_empty() && is_time(until)) until.choice = {OffsetChoice::Kind::end};
+    rest_ = spans_ = find_spans(reader_, partitions, query_.from, until);
+    if (!query_.filter.is_empty() && until.choice.kind == OffsetChoice::Kind::end) warn_of_open_transactions();
     if (query_.filter.is_empty())
       read_page();
     else
@@ -71,12 +77,26 @@ class MessageReading {
           "Reading took too long, so messages may be missing from this page. Choose one partition or a smaller range.");
   }
 
+  // A search that continues has had this warning, and one that begins at the end waits for the transactions.
+  void warn_of_open_transactions() {
+    if (!query_.from.cursor.empty() || query_.from.choice.kind == OffsetChoice::Kind::end) return;
+    const std::vector<std::int32_t> open = reader_.find_open_transactions(spans_);
+    if (open.empty()) return;
+    warnings_.emplace_back(fmt::format("An open transaction hides the newest messages of {}: they were not searched.",
+                                       partition_names(open)));
+  }
+
+  bool is_in_time(const wire::RecordView& record) const {
+    return (!is_time(query_.from) || record.timestamp >= query_.from.choice.value) &&
+           (!is_time(query_.until) || record.timestamp < query_.until.choice.value);
+  }
+
   void search(RecordFilter& filter) {
     std::size_t records = 0, bytes = 0;
     reader_.read(rest_, deadline_after(kSearchStep), [&](std::int32_t index, const wire::RecordView& record) {
       ++records;
       bytes += record.size_bytes;
-      if (filter.matches(record, decoder_)) page_.add(index, record);
+      if (is_in_time(record) && filter.matches(record, decoder_)) page_.add(index, record);
       return page_.is_full() ? RangeReader::Next::stop : RangeReader::Next::record;
     });
     result_["searched"] =

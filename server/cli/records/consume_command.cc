@@ -79,8 +79,8 @@ ConsumeCommand::ConsumeCommand(const Command& program)
       .add("-o,--offset", options.offsets,
            "Where to start: {beginning,end,stored,OFFSET,-COUNT,s@TIME}; default: beginning. Where to stop: e@TIME")
       .take_one_value();
-  command_.add("--since", options.since, "Start at this time: " + kTimeForms).not_empty();
-  command_.add("--until", options.until, "Stop before this time, or at the end").not_empty();
+  command_.add("--since", options.since, "Print the records from this time on: " + kTimeForms).not_empty();
+  command_.add("--until", options.until, "Print the records before this time, and exit").not_empty();
   command_.add("--until-offset", options.until_offset, "Stop before this offset, or at the end").not_empty();
   command_.add_flag("-e,--exit", options.exits_at_end,
                     "Exit at the end of the topic instead of waiting for more records");
@@ -138,6 +138,11 @@ ClientResult<std::optional<OffsetChoice>> ConsumeCommand::Options::read_range(To
     const auto end = OffsetChoice::parse(until_offset);
     if (!end || end->kind != OffsetChoice::Kind::offset) return client_error("--until-offset needs a number from 0");
     reader.end_offset = end->value;
+  }
+  // A group must not commit what it has not printed, and -o stops as in kcat.
+  if (group.empty() && kcat_group.empty()) {
+    if (!since.empty()) reader.skips_before = start->value;
+    if (!until.empty()) reader.skips_from = std::exchange(reader.end_timestamp, std::nullopt);
   }
   reader.stops_at_end = exits_at_end || !until.empty() || !until_offset.empty();
   return start;

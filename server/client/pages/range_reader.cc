@@ -14,7 +14,7 @@ namespace {
 
 using wire::ErrorCode;
 
-constexpr std::int8_t kOnlyCommitted = 1;
+constexpr std::int8_t kAlsoUncommitted = 0, kOnlyCommitted = 1;
 constexpr std::size_t kFetchBytesMax = 2 << 20, kFetchPartitionsMax = 128;
 constexpr std::size_t kShareBytesMin = 16 << 10, kShareBytesMax = 1 << 20;  // For one partition in one response.
 constexpr std::int32_t kFetchWaitMs = 500;
@@ -81,7 +81,8 @@ ClientResult<ResponseFrame> RangeReader::exchange(const std::string& leader, Mes
   return frame;
 }
 
-ByPartition RangeReader::list_offsets(const std::vector<std::int32_t>& partitions, std::int64_t timestamp) {
+ByPartition RangeReader::list_offsets(const std::vector<std::int32_t>& partitions, std::int64_t timestamp,
+                                      bool reads_uncommitted) {
   ByPartition offsets;
   for (;; follow_leaders()) {
     std::map<std::string, std::map<std::int32_t, ErrorCode>> missing;  // By leader.
@@ -90,8 +91,9 @@ ByPartition RangeReader::list_offsets(const std::vector<std::int32_t>& partition
         missing[leaders_[index]][index] = ErrorCode::UNKNOWN_SERVER_ERROR;
     if (missing.empty()) return offsets;
     for (auto& [leader, codes] : missing) {
-      wire::ListOffsetsRequest request{
-          .replica_id = -1, .isolation_level = kOnlyCommitted, .timeout_ms = cluster_.broker_timeout_ms()};
+      wire::ListOffsetsRequest request{.replica_id = -1,
+                                       .isolation_level = reads_uncommitted ? kAlsoUncommitted : kOnlyCommitted,
+                                       .timeout_ms = cluster_.broker_timeout_ms()};
       request.topics.emplace_back().name = topic_;
       for (const auto& [index, code] : codes)
         request.topics.back().partitions.push_back({.partition_index = index, .timestamp = timestamp});
@@ -109,6 +111,17 @@ ByPartition RangeReader::list_offsets(const std::vector<std::int32_t>& partition
         if (code != ErrorCode::NONE) note_error(index, code);
     }
   }
+}
+
+// The stable offset is read last, so that records which arrive in between do not look hidden.
+std::vector<std::int32_t> RangeReader::find_open_transactions(const OffsetSpans& spans) {
+  std::vector<std::int32_t> partitions, open;
+  for (const auto& [index, span] : spans) partitions.push_back(index);
+  ByPartition ends = list_offsets(partitions, operations::kLatestTimestamp, true);
+  std::erase_if(partitions, [&](std::int32_t index) { return ends[index] <= spans.at(index).end; });
+  for (const auto& [index, stable] : list_offsets(partitions, operations::kLatestTimestamp))
+    if (stable < ends[index]) open.push_back(index);
+  return open;
 }
 
 bool RangeReader::read(OffsetSpans& spans, Deadline deadline, const Visitor& visit) {

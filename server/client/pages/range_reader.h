@@ -48,7 +48,11 @@ class RangeReader {
   std::int32_t partition_count() const { return static_cast<std::int32_t>(leaders_.size()); }
 
   // Returns the first offset at or after `timestamp` in each healthy partition, or -1 if there is none.
-  ByPartition list_offsets(const std::vector<std::int32_t>& partitions, std::int64_t timestamp);
+  ByPartition list_offsets(const std::vector<std::int32_t>& partitions, std::int64_t timestamp,
+                           bool reads_uncommitted = false);
+
+  // Returns the partitions of `spans` in which an open transaction hides records.
+  std::vector<std::int32_t> find_open_transactions(const OffsetSpans& spans);
 
   // Visits records, and moves the begin of each span past what is read.  It fetches at least once.  Returns false if
   // the deadline or the visitor has stopped it.

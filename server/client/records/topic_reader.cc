@@ -225,7 +225,9 @@ ClientResult<bool> TopicReader::take(const wire::FetchResponse::PartitionData& d
     if ((options_.end_timestamp && record.timestamp >= *options_.end_timestamp) ||
         (options_.end_offset && record.offset.value >= *options_.end_offset))
       stopped_at = record.offset.value;
-    return !stopped_at && consume(index, record);
+    const bool is_skipped = (options_.skips_before && record.timestamp < *options_.skips_before) ||
+                            (options_.skips_from && record.timestamp >= *options_.skips_from);
+    return !stopped_at && (is_skipped || consume(index, record));
   };
   auto wants_more = records_.read(data.records.bytes, std::move(aborted), partition.position, pass_on);
   if (!wants_more)

@@ -31,6 +31,8 @@ class TopicReader {
     bool stops_at_end = false;
     std::optional<std::int64_t> end_timestamp;
     std::optional<std::int64_t> end_offset;
+    // The consumer does not get the records with an earlier timestamp than the first, or at least the second.
+    std::optional<std::int64_t> skips_before, skips_from;
   };
 
   TopicReader(TopicClient& topic, Options options) : topic_(topic), options_(std::move(options)) {}

@@ -42,12 +42,14 @@ function cell(text) {
   return `"${/^(\s*[=+\-@＝＋－＠]|[\t\r\n])/.test(text) ? "'" : ""}${text.replaceAll('"', '""')}"`;
 }
 
+// Excel needs the byte-order mark to read UTF-8.
+export const CSV_HEAD = "\ufefftopic,partition,offset,time,key,value,headers\r\n";
+
 export function csvLines(topic, messages) {
   const readable = (data) => data && (data.decoded?.text ?? data.text ?? `base64:${data.base64}`);
   const rows = messages.map((message) => [
     cell(topic), message.partition, message.offset, cell(format.time(message.timestamp)),
     cell(readable(message.key)), cell(readable(message.value)), cell(JSON.stringify(storedHeaders(message))),
   ].join(","));
-  // Excel needs the byte-order mark to read UTF-8.
-  return ["\ufefftopic,partition,offset,time,key,value,headers", ...rows].map((row) => `${row}\r\n`);
+  return rows.map((row) => `${row}\r\n`);
 }

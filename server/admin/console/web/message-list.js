@@ -2,12 +2,13 @@
 import { send } from "./api.js";
 import { card, el, errorBox, notify, replace, stack, warnings } from "./dom.js";
 import * as format from "./format.js";
-import { csvLines, download, isTruncated, jsonLines } from "./message-export.js";
+import { CSV_HEAD, csvLines, download, isTruncated, jsonLines } from "./message-export.js";
 import { messageForm, queryOf } from "./message-form.js";
 import { button, COLUMNS, messageRow, readWhole } from "./message-view.js";
 
 const TAIL_INTERVAL_MS = 1000;
 const ROWS_MAX = 1000;
+const EXPORT_PAGE = 500;
 
 const counted = (count) => `${count === 0 ? "No" : format.integer(count)} message${count === 1 ? "" : "s"}`;
 
@@ -17,6 +18,7 @@ class Reading {
   searched = { offsets: 0, records: 0, bytes: 0 };
   remaining = null;  // The offsets that are left, after the first response.
   skipped = 0;
+  found = 0;
 
   constructor(query, isTail) {
     this.isSearch = "case" in query;
@@ -36,6 +38,7 @@ class Reading {
     else this.warnings.clear();
     this.remaining = Number(page.remaining);
     this.skipped += Number(page.skipped);
+    this.found += page.messages.length;
     for (const text of page.warnings) this.warnings.set(text.split(":")[0], text);
     for (const name in page.searched) this.searched[name] += Number(page.searched[name]);
   }
@@ -57,7 +60,7 @@ export class MessageList {
   #more = button("Read more", () => this.#readMore());
   #tail = button("Live tail", () => (this.#isTailing ? this.#halt() : this.read(true)));
   #exports = el("span", { class: "toolbar" }, button("Export JSON Lines", () => this.#export("jsonl", jsonLines)),
-    button("Export CSV", () => this.#export("csv", csvLines)));
+    button("Export CSV", () => this.#export("csv", csvLines, CSV_HEAD)));
   #reading;
   #run = null;  // Identifies the loop of requests that is running. The responses of an earlier one are dropped.
   #isTailing = false;
@@ -146,7 +149,7 @@ export class MessageList {
     this.#more.hidden = !canContinue || isSearch;
     this.#exports.hidden = count === 0 || !this.#stop.hidden;
     const sentences = remaining === null ? [this.#run && (isSearch ? "Searching…" : "Reading…")] : [
-      isSearch ? `${counted(count)} found. ${reading.describeSearch()}` : `${counted(count)}.`,
+      isSearch ? `${counted(reading.found)} found. ${reading.describeSearch()}` : `${counted(count)}.`,
       count === ROWS_MAX && "The list keeps only those read last.",
       this.#isTailing && "New messages appear at the top.",
       isTail && isSearch && remaining > 0 && `The search is ${format.integer(remaining)} offsets behind.`,
@@ -155,15 +158,45 @@ export class MessageList {
     this.#status.textContent = sentences.filter(Boolean).join(" ");
   }
 
-  async #export(extension, linesOf) {
-    const messages = this.#shown.map((row) => row.message);
+  // Yields the rows of the list, or all matches of its search, which it repeats up to the same end.
+  async *#exported() {
+    const shown = this.#reading;
+    if (!shown.isSearch || shown.isTail) return yield this.#shown.map((row) => row.message);
+    const reading = new Reading({ ...shown.query, cursor: undefined, limit: EXPORT_PAGE }, false);
+    do {
+      const page = await send("POST", ["topics", this.#topic, "search"], reading.query);
+      reading.advance(page);
+      yield page.messages;
+      notify(`Exporting: ${counted(reading.found)}, ${Math.floor(100 * reading.progress)}% of the range…`);
+    } while (reading.remaining > 0 && shown === this.#reading && !this.#view.signal.aborted);
+    if (reading.remaining > 0) throw new Error("The export was cancelled.");
+    for (const [key, text] of reading.warnings) shown.warnings.set(key, text);
+    replace(this.#problem, warnings({ warnings: [...shown.warnings.values()] }));
+  }
+
+  async #export(extension, linesOf, head = "") {
+    const parts = [head];
+    let [count, cut] = [0, 0];
+    try {
+      for await (const messages of this.#exported()) {
+        await this.#complete(messages);
+        parts.push(new Blob(linesOf(this.#topic, messages)));  // The browser may keep it on the disk.
+        count += messages.length;
+        cut += messages.filter(isTruncated).length;
+      }
+    } catch (error) {
+      return notify(`Nothing was exported. ${error.message}`);
+    }
+    download(`${this.#topic}.${extension}`, parts);
+    notify([`Exported ${counted(count)}.`, cut > 0 && `Truncated because of their size: ${cut}.`,
+      this.#reading.warnings.size > 0 && "The warnings say what may be missing."].filter(Boolean).join(" "));
+  }
+
+  async #complete(messages) {
     for (const [index, message] of messages.entries()) {
       if (!isTruncated(message)) continue;
       notify(`Reading message ${index + 1} of ${messages.length}…`);
       messages[index] = await readWhole(this.#view, this.#topic, message);
     }
-    download(`${this.#topic}.${extension}`, linesOf(this.#topic, messages));
-    const cut = messages.filter(isTruncated).length;
-    notify(`Exported ${counted(messages.length)}.${cut > 0 ? ` Truncated because of their size: ${cut}.` : ""}`);
   }
 }
