@@ -41,7 +41,7 @@ class Healthy(unittest.TestCase):
         self.api.join("g7", "lagging")
         self.api.join("queue", "paid", "ShareGroup")
         groups = by("group_id", self.api.get("group-lags")["groups"])
-        self.assertEqual([groups["g7"][key] for key in ("lag", "member_count", "topics")], [408, 1, ["lagging", "other"]])
+        self.assertEqual([groups["g7"][key] for key in ("lag", "member_count", "topics")], [8 + 3 * 400, 1, ["lagging", "other"]])
         self.assertEqual([groups["queue"][key] for key in ("type", "member_count")], ["share", 1])
         self.assertEqual({row["group_id"]: row["lag"] for row in self.api.get("group-lags", topic="lagging")["groups"]},
                          {f"g{number}": number + 1 for number in range(330)})

@@ -57,7 +57,7 @@ def populate(api: ConsoleCluster, host: Host) -> None:
         api.produce(TOPICS[number * 5], 0, [b"event" * 20] * (number * 7 % 40 + 1))
         api.produce("payments", number % 3, [json.dumps({"order": 7040 + number, "currency": "EUR"}).encode()])
     for number in range(1, 200):
-        api.commit(f"{TEAMS[number % 5]}-{number}", "orders", [200 - number] * 6)
+        api.commit(f"{TEAMS[number % 5]}-{number}", "orders", [200 - number] * 6 + [5] * 294)
         api.commit(f"{TEAMS[number % 5]}-{number}", TOPICS[number], [0])
     api.commit("shipping", "orders", [number % 5 for number in range(300)])
     api.join("shipping", "orders")

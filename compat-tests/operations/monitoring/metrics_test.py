@@ -38,6 +38,7 @@ SECTION = (r"kafka_server_(socket_server|[a-z]+_coordinator|node)_metrics_|kafka
 # A single node without TLS has no series of these.  cluster_test.py and connections_test.py check their labels.
 UNSEEN_LABELS = {"muir_tenant_certificate_": {"tenant", "use"},
                  "kafka_server_fetcherlagmetrics_": {"clientId", "topic", "partition"}, "muir_encryption_": {"tenant"},
+                 "muir_consumergroup_": {"consumergroup", "topic"},
                  "kafka_server_fetcherstats_": {"clientId", "brokerHost", "brokerPort"},
                  "muir_certificate_": {"listener", "use", "subject"}}
 # A metric with Kafka's name keeps its text if that matches: it is constant, is about shards in place of threads, or counts less.
@@ -219,7 +220,7 @@ class MetricsTest(unittest.TestCase):
         client.must("OffsetCommit", 9, group_id=GROUP, topics=belongings.offsets(TOPIC))
         metrics = scrape(port)
         self.assertEqual([one for one in metrics.samples if "partition" in one.labels], [])
-        self.assertEqual(metrics.value("kafka_consumergroup_lag_sum", consumergroup=GROUP, topic=TOPIC), RECORDS - 1)
+        self.assertEqual(metrics.value("kafka_consumergroup_lag_sum", consumergroup=GROUP, topic=TOPIC), 2 * RECORDS - 1)
         self.assertEqual(metrics.value("muir_topic_size_bytes", topic=TOPIC), 2 * len(batch))
         self.assertEqual(metrics.value("kafka_topic_partitions", topic=TOPIC), 2)
 

@@ -46,7 +46,7 @@ class Prometheus:
     def __init__(self, folder: pathlib.Path, ports: list[int], small_disk: pathlib.Path) -> None:
         (self.port,) = free_ports(1)
         self.small_disk = small_disk
-        (folder / "alerts.yml").write_text(re.sub(r"(?m)^ +for: .*\n", "", (FILES / "alerts.yml").read_text()))
+        (folder / "alerts.yml").write_text(re.sub(r"(?m)^ +(keep_firing_)?for: .*\n", "", (FILES / "alerts.yml").read_text()))
         (folder / "prometheus.yml").write_text(json.dumps({
             "global": {"scrape_interval": "1s", "evaluation_interval": "1s"}, "rule_files": ["alerts.yml"],
             "scrape_configs": [{"job_name": "muir", "static_configs": [{"targets": [f"127.0.0.1:{port}" for port in ports]}]}]}))
@@ -157,7 +157,10 @@ def write_certificate(folder: pathlib.Path, days: int) -> str:
 
 def inject_faults(cluster: Cluster, prometheus: Prometheus, proxy: Proxy, small_disk: pathlib.Path, spare: pathlib.Path) -> None:
     workload.kcat(cluster.bootstrap, "-P", "-t", "only-on-2", text="x\n" * STALLED_RECORDS)
-    prometheus.expect("ConsumerGroupStalled")
+    prometheus.expect("ConsumerGroupStalled", "ConsumerLagGrowing")
+    with contextlib.closing(Client(cluster.node(1).address)) as first, contextlib.closing(coordinator_of(first, "readers")) as client:
+        client.must("ConsumerGroupHeartbeat", **first_heartbeat("ConsumerGroup", "readers", "only-on-2"))
+    prometheus.expect("ConsumerPartitionStuck")
     (small_disk / "ballast").write_bytes(bytes(shutil.disk_usage(small_disk).free - SMALL_DISK_BYTES // 20))
     prometheus.expect("LogDirectoryAlmostFull")
     (small_disk / "ballast").unlink()

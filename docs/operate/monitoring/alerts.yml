@@ -1,4 +1,5 @@
-# Alert rules for Prometheus.  Each cluster is one job whose name begins with "muir".
+# Alert rules for Prometheus 2.42 or later.  Each cluster is one job whose name begins with "muir".
+# An alert about a role that can move has no label `instance`, and keeps firing while the next node takes over.
 groups:
   - name: muir
     rules:
@@ -21,26 +22,29 @@ groups:
       - alert: OfflinePartitions
         expr: max by (job) (kafka_controller_kafkacontroller_offlinepartitionscount) > 0
         for: 30s
+        keep_firing_for: 2m
         labels:
           severity: critical
         annotations:
           summary: The cluster {{ $labels.job }} has {{ $value }} partitions without a leader.
           description: They can be neither read nor written. Start a broker that has them.
       - alert: UnderMinIsrPartitionCount
-        expr: kafka_server_replicamanager_underminisrpartitioncount > 0
+        expr: sum by (job) (kafka_server_replicamanager_underminisrpartitioncount) > 0
         for: 30s
+        keep_firing_for: 2m
         labels:
           severity: critical
         annotations:
-          summary: The broker {{ $labels.instance }} leads {{ $value }} partitions below min.insync.replicas.
+          summary: The cluster {{ $labels.job }} has {{ $value }} partitions below min.insync.replicas.
           description: Writes with acks=all fail. Bring the missing replicas back.
       - alert: UnderReplicatedPartitions
-        expr: kafka_server_replicamanager_underreplicatedpartitions > 0
+        expr: sum by (job) (kafka_server_replicamanager_underreplicatedpartitions) > 0
         for: 5m
+        keep_firing_for: 2m
         labels:
           severity: warning
         annotations:
-          summary: The broker {{ $labels.instance }} leads {{ $value }} partitions with a replica that is not in sync.
+          summary: The cluster {{ $labels.job }} has {{ $value }} partitions with a replica that is not in sync.
           description: A broker is down, slow, or still copying after a restart.
       - alert: UncleanLeaderElection
         expr: max by (job) (increase(kafka_controller_controllerstats_uncleanleaderelections_total[15m])) > 0
@@ -96,13 +100,45 @@ groups:
           summary: The broker {{ $labels.instance }} cannot read the key of the tenant {{ $labels.tenant }} again.
           description: It uses the key in its memory. Repair the key source before you restart the broker.
       - alert: ConsumerGroupStalled
-        expr: kafka_consumergroup_lag_sum > 10000 and changes(kafka_consumergroup_current_offset_sum[10m]) == 0
+        # An idle consumer that has begun at the end of a partition need not have a commit there.
+        expr: >-
+          max by (job, consumergroup, topic)
+          (kafka_consumergroup_lag_sum - muir_consumergroup_lag_without_commit or kafka_consumergroup_lag_sum) > 10000
+          and max by (job, consumergroup, topic) (changes(kafka_consumergroup_current_offset_sum[10m])) == 0
         for: 10m
+        keep_firing_for: 2m
         labels:
           severity: warning
         annotations:
           summary: The group {{ $labels.consumergroup }} has stopped reading {{ $labels.topic }}.
           description: Its consumers have ended or are stuck. Delete the group if it is not used any more.
+      - alert: ConsumerPartitionStuck
+        # The markers of transactions leave a small lag.
+        expr: >-
+          max by (job, consumergroup, topic, partition) (kafka_consumergroup_lag) > 100
+          and max by (job, consumergroup, topic, partition) (changes(kafka_consumergroup_current_offset[10m])) == 0
+          and on (job, consumergroup)
+          (kafka_consumergroup_members > 0 or changes(kafka_consumergroup_current_offset_sum[10m]) > 0)
+        for: 10m
+        keep_firing_for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: The group {{ $labels.consumergroup }} runs, and does not advance in {{ $labels.topic }}-{{ $labels.partition }}.
+          description: Its consumer may fail on the record at the committed offset. muir group describe names both.
+      - alert: ConsumerLagGrowing
+        # The group loses more than a minute of its own work in each quarter of an hour.
+        expr: >-
+          sum by (job, consumergroup, topic) (delta(kafka_consumergroup_lag_sum[15m])) > 1000
+          unless 15 * sum by (job, consumergroup, topic) (delta(kafka_consumergroup_lag_sum[15m]))
+          < sum by (job, consumergroup, topic) (delta(kafka_consumergroup_current_offset_sum[15m]))
+        for: 30m
+        keep_firing_for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: The lag of the group {{ $labels.consumergroup }} in {{ $labels.topic }} keeps growing.
+          description: Its consumers are too slow, or commit nothing in some partitions. muir group describe shows which.
       - alert: FrequentRebalances
         expr: >-
           increase(kafka_server_group_coordinator_metrics_group_completed_rebalance_count[10m])
@@ -117,13 +153,14 @@ groups:
           description: Look for consumers that restart, or that exceed max.poll.interval.ms.
       - alert: TransactionsCannotComplete
         expr: >-
-          kafka_coordinator_transaction_transactionmarkerchannelmanager_unknowndestinationqueuesize
-          + kafka_coordinator_transaction_transactionmarkerchannelmanager_logappendretryqueuesize > 0
+          sum by (job) (kafka_coordinator_transaction_transactionmarkerchannelmanager_unknowndestinationqueuesize
+          + kafka_coordinator_transaction_transactionmarkerchannelmanager_logappendretryqueuesize) > 0
         for: 2m
+        keep_firing_for: 2m
         labels:
           severity: critical
         annotations:
-          summary: The broker {{ $labels.instance }} cannot complete {{ $value }} transactions.
+          summary: The cluster {{ $labels.job }} cannot complete {{ $value }} transactions.
           description: Their producers are blocked. A partition has no leader, or __transaction_state lacks replicas.
       - alert: CertificateExpiresSoon
         expr: muir_certificate_expiry_timestamp_seconds - time() < 14 * 86400
@@ -166,16 +203,18 @@ groups:
           summary: The broker {{ $labels.instance }} cannot read records in the tiered store.
           description: Check the store, and run muir tiered check.
       - alert: LinkLagging
-        expr: muir_link_lag_seconds > 300
+        expr: max by (job, link) (muir_link_lag_seconds) > 300
         for: 5m
+        keep_firing_for: 2m
         labels:
           severity: warning
         annotations:
           summary: The link {{ $labels.link }} is more than five minutes behind its source.
           description: A failover would lose that time. This is expected during the first copy. Look at muir link status.
       - alert: LinkFailing
-        expr: muir_link_problems > 0
+        expr: max by (job, link) (muir_link_problems) > 0
         for: 5m
+        keep_firing_for: 2m
         labels:
           severity: warning
         annotations:
@@ -198,15 +237,17 @@ groups:
           summary: No broker drives the link {{ $labels.link }}.
           description: Groups are not copied, and a failover cannot finish. Restore a leader for its topic __muir_link.NAME.
       - alert: LinkProxySilent
-        expr: muir_link_silent_proxies > 0
+        expr: max by (job, link) (muir_link_silent_proxies) > 0
         for: 5m
+        keep_firing_for: 2m
         labels:
           severity: warning
         annotations:
           summary: A proxy of the link {{ $labels.link }} does not poll.
           description: It prevents a switch, and would miss a failover. muir link status names it.
       - alert: LinkSourceWritten
-        expr: muir_link_late_records > 0
+        expr: max by (job, link) (muir_link_late_records) > 0
+        keep_firing_for: 2m
         labels:
           severity: critical
         annotations:

@@ -24,7 +24,7 @@ namespace {
 constexpr std::chrono::seconds kLeaderPatience{1};
 constexpr std::chrono::seconds kAllLeadersPatience{3};
 constexpr std::chrono::minutes kLateTransactionPadding{5};  // As in Kafka.
-constexpr std::int64_t kLatestOffset = -1;
+constexpr std::int64_t kLatestOffset = -1, kEarliestOffset = -2;
 
 bool has_transaction_before(const storage::Log& log, std::int64_t wall_ms) {
   if (!log.producers().first_unstable_offset()) return false;
@@ -133,6 +133,26 @@ std::size_t members_of(const ClassicGroup& group) { return group.members().size(
 std::size_t members_of(const consumer::ConsumerGroup& group) { return group.members().size(); }
 std::size_t members_of(const streams::Group& group) { return group.members.all().size(); }
 
+using TopicNames = std::vector<std::string_view>;
+
+TopicNames subscriptions_of(const ClassicGroup& group) {
+  const auto& topics = group.subscribed_topics();
+  return topics ? TopicNames(topics->begin(), topics->end()) : TopicNames();
+}
+
+TopicNames subscriptions_of(const consumer::ConsumerGroup& group) {
+  TopicNames names;
+  for (const auto& [name, count] : group.topics()) names.emplace_back(name);
+  return names;
+}
+
+TopicNames subscriptions_of(const streams::Group& group) {
+  if (group.topology == nullptr) return {};
+  TopicNames names = group.topology->required_topics();
+  std::erase_if(names, [&group](std::string_view name) { return group.topology->reader_of(name) == nullptr; });
+  return names;
+}
+
 // Copies the groups of one partition of the coordinator after another.
 class GroupSampler {
  public:
@@ -142,9 +162,9 @@ class GroupSampler {
     if (sample_.lacks_groups) co_return;
     const auto& machine = static_cast<const GroupMachine&>(hosted.machine());
     const auto copy_members = [this](const auto& entry) {
-      if (shows_group(entry.first) && has_room(1, entry.first.size()))
-        sample_.groups[entry.first].members = members_of(entry.second);
-      return std::size_t{0};
+      if (!shows_group(entry.first) || !has_room(1, entry.first.size())) return std::size_t{0};
+      const std::size_t members = sample_.groups[entry.first].members = members_of(entry.second);
+      return members == 0 ? 0 : add_topics(entry.first, subscriptions_of(entry.second));
     };
     const auto copy_offsets = [this](const OffsetTable::Groups::value_type& entry) {
       return shows_group(entry.first) ? add_offsets(entry.first, entry.second) : 0;
@@ -168,6 +188,17 @@ class GroupSampler {
     return !sample_.lacks_groups;
   }
 
+  // Returns how many it has visited.
+  std::size_t add_topics(const std::string& group_id, const TopicNames& topics) {
+    GroupSample& group = sample_.groups[group_id];
+    for (const std::string_view topic : topics) {
+      if (view_ != nullptr && !view_->shows_topic(topic)) continue;
+      if (!has_room(1, group_id.size() + topic.size())) break;
+      group.offsets.try_emplace(std::string(topic));
+    }
+    return topics.size();
+  }
+
   // Returns how many it has copied.
   std::size_t add_offsets(const std::string& group_id, const OffsetTable::Topics& topics) {
     GroupSample& group = sample_.groups[group_id];
@@ -189,46 +220,57 @@ class GroupSampler {
   std::size_t bytes_ = 0;
 };
 
-// Takes the high watermarks that this broker knows.  Returns the other partitions by their leader.
-std::map<NodeId, std::set<TopicAndPartition>> find_unknown_ends(const MetadataImage& image, BrokerSample& sample) {
+// Takes the ranges that this broker knows.  Returns the other partitions by their leader.
+std::map<NodeId, std::set<TopicAndPartition>> find_unknown_ranges(const MetadataImage& image, BrokerSample& sample) {
+  for (const auto& [group_id, group] : sample.groups)
+    for (const auto& [name, offsets] : group.offsets)
+      if (const TopicImage* const topic = image.topics.find(StoredTopicView(name)))
+        sample.ranges[name].partition_count = topic->partitions.size();
   for (const PartitionSample& partition : sample.partitions) {
-    if (partition.is_in_sync)
-      sample.high_watermarks[{partition.topic, partition.partition.value}] = partition.high_watermark.value;
+    const auto ranges = sample.ranges.find(partition.topic);
+    if (partition.is_in_sync && ranges != sample.ranges.end())
+      ranges->second.known[partition.partition.value] = {partition.log_start.value, partition.high_watermark.value};
   }
   std::map<NodeId, std::set<TopicAndPartition>> unknown;
-  for (const auto& [group_id, group] : sample.groups) {
-    for (const auto& [name, offsets] : group.offsets) {
-      const TopicImage* const topic = image.topics.find(StoredTopicView(name));
-      if (topic == nullptr) continue;
-      TopicAndPartition key{name, 0};
-      for (const auto& [index, offset] : offsets) {
-        key.second = index;
-        const PartitionRegistration* const partition = topic->partition(PartitionId{index});
-        if (partition != nullptr && partition->has_leader() && !sample.high_watermarks.contains(key))
-          unknown[partition->leader].insert(key);
-      }
-    }
+  for (const auto& [name, ranges] : sample.ranges) {
+    for (const auto& [index, partition] : image.topics.find(StoredTopicView(name))->partitions)
+      if (partition->has_leader() && !ranges.known.contains(index.value))
+        unknown[partition->leader].emplace(name, index.value);
   }
   return unknown;
 }
 
-Task<void> ask_for_ends(NodeClient& leader, const std::set<TopicAndPartition>& wanted, BrokerSample& sample) {
+using ListedOffsets = std::map<TopicAndPartition, std::int64_t>;
+
+Task<ListedOffsets> ask_for_offsets(NodeClient& leader, const std::set<TopicAndPartition>& wanted,
+                                    std::int64_t timestamp) {
   wire::ListOffsetsRequest request;
   request.replica_id = -1;  // As a consumer, who gets the high watermark.
   for (const auto& [topic, index] : wanted) {
     if (request.topics.empty() || request.topics.back().name != topic) request.topics.emplace_back().name = topic;
     auto& partition = request.topics.back().partitions.emplace_back();
     partition.partition_index = index;
-    partition.timestamp = kLatestOffset;
+    partition.timestamp = timestamp;
   }
+  ListedOffsets offsets;
   const auto received = co_await leader.call<wire::ListOffsetsResponse>(request, kLeaderPatience);
-  if (!received) co_return;
+  if (!received) co_return offsets;
   for (const auto& topic : received->message.topics) {
     for (const auto& partition : topic.partitions) {
       if (partition.error_code == wire::ErrorCode::NONE)
-        sample.high_watermarks[{std::string(topic.name), partition.partition_index}] = partition.offset;
+        offsets[{std::string(topic.name), partition.partition_index}] = partition.offset;
     }
   }
+  co_return offsets;
+}
+
+Task<void> ask_for_ranges(NodeClient& leader, const std::set<TopicAndPartition>& wanted, BrokerSample& sample) {
+  const ListedOffsets starts = co_await ask_for_offsets(leader, wanted, kEarliestOffset);
+  if (starts.empty()) co_return;
+  const ListedOffsets ends = co_await ask_for_offsets(leader, wanted, kLatestOffset);
+  for (const auto& [key, end] : ends)
+    if (const auto start = starts.find(key); start != starts.end())
+      sample.ranges[key.first].known[key.second] = {start->second, end};
 }
 
 }  // namespace
@@ -271,7 +313,7 @@ Task<void> sample_groups(const MetricSources& sources, MetadataImagePtr image, B
   const CoordinatorPartitions::Visit add = [&sampler](StateMachinePartition& hosted) { return sampler.add(hosted); };
   co_await services.get<BrokerServices>().groups.partitions().for_each(add);
   std::map<NodeId, std::set<TopicAndPartition>> unknown;
-  const auto find = [&] { unknown = find_unknown_ends(*image, sample); };
+  const auto find = [&] { unknown = find_unknown_ranges(*image, sample); };
   co_await services.request_pool.run_paid(find);
 
   const NodeDialer::Settings settings{"muir-metrics", kLeaderPatience, kLeaderPatience};
@@ -283,7 +325,7 @@ Task<void> sample_groups(const MetricSources& sources, MetadataImagePtr image, B
         broker == nullptr ? nullptr : broker->listener(services.config.inter_broker_listener_name);
     if (endpoint == nullptr || services.clock.now() >= deadline) continue;
     const NodeAddress address{endpoint->host, endpoint->port};
-    co_await ask_for_ends(leaders.of(address), wanted, sample);
+    co_await ask_for_ranges(leaders.of(address), wanted, sample);
   }
 }
 

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <optional>
 
@@ -48,37 +49,87 @@ void write_offsets(Exposition& out, const BrokerSample& broker) {
   }
 }
 
-// Returns the value of one committed offset in a series, or nothing if it has none.
-using OffsetValue = std::optional<std::int64_t> (*)(const BrokerSample&, const TopicAndPartition&, std::int64_t offset);
+using Commits = std::vector<std::pair<std::int32_t, std::int64_t>>;
 
-std::optional<std::int64_t> offset_of(const BrokerSample&, const TopicAndPartition&, std::int64_t offset) {
-  return offset;
+std::int64_t lag_in(const TopicRanges::Range& range, std::int64_t offset) {
+  return std::max<std::int64_t>(range.high_watermark - std::max(offset, range.log_start), 0);
 }
 
-std::optional<std::int64_t> lag_of(const BrokerSample& broker, const TopicAndPartition& key, std::int64_t offset) {
-  const auto end = broker.high_watermarks.find(key);
-  if (offset < 0 || end == broker.high_watermarks.end()) return std::nullopt;
-  return end->second > offset ? end->second - offset : 0;
-}
+// Computes the figures of a group in a topic, in a time that depends only on its commits.  Sums are not integers,
+// because clients commit any number.
+class GroupFigures {
+ public:
+  using Figure = std::optional<double>;  // Without a value there is no series.
 
-// Adds a series for each partition of each group, or one for each topic with the sum of the values from 0 on.
-void add_series(Exposition::Family& family, const BrokerSample& broker, OffsetValue value_of, SeriesDetail detail) {
-  for (const auto& [group_id, group] : broker.groups) {
-    for (const auto& [topic, offsets] : group.offsets) {
-      const Labels labels{{"consumergroup", group_id}, {"topic", topic}};
-      TopicAndPartition key{topic, 0};
-      std::optional<double> sum;  // Clients commit any number: integers could overflow.
-      for (const auto& [index, offset] : offsets) {
-        key.second = index;
-        const auto value = value_of(broker, key, offset);
-        if (value && detail == SeriesDetail::partitions)
-          family.add(labels.with("partition", fmt::to_string(index)), *value);
-        if (value && *value >= 0) sum = sum.value_or(0) + static_cast<double>(*value);
-      }
-      if (sum && detail == SeriesDetail::topics) family.add(labels, *sum);
-    }
+  explicit GroupFigures(BrokerSample broker) : broker_(std::move(broker)) {
+    for (const auto& [topic, ranges] : broker_.ranges)
+      for (const auto& [index, range] : ranges.known) stored_[topic] += static_cast<double>(lag_in(range, 0));
   }
-}
+
+  void add_offsets(Exposition::Family& family) const {
+    for_each_topic([&](const Labels& labels, const std::string&, const Commits& commits) {
+      for (const auto& [index, offset] : commits) family.add(labels.with("partition", fmt::to_string(index)), offset);
+    });
+  }
+
+  void add_lags(Exposition::Family& family) const {
+    for_each_topic([&](const Labels& labels, const std::string& topic, const Commits& commits) {
+      for (const auto& [index, offset] : commits)
+        if (const auto* const range = offset < 0 ? nullptr : range_of(topic, index))
+          family.add(labels.with("partition", fmt::to_string(index)), lag_in(*range, offset));
+    });
+  }
+
+  struct Sums {
+    Figure offsets, lag, lag_without_commit, unknown_partitions;
+  };
+
+  void add_sums(Exposition::Family& family, Figure Sums::* figure) const {
+    for_each_topic([&](const Labels& labels, const std::string& topic, const Commits& commits) {
+      if (const Figure value = sums_of(topic, commits).*figure) family.add(labels, *value);
+    });
+  }
+
+ private:
+  template <class Visit>
+  void for_each_topic(const Visit& visit) const {
+    for (const auto& [group_id, group] : broker_.groups)
+      for (const auto& [topic, commits] : group.offsets)
+        visit(Labels{{"consumergroup", group_id}, {"topic", topic}}, topic, commits);
+  }
+
+  const TopicRanges::Range* range_of(const std::string& topic, std::int32_t index) const {
+    const auto ranges = broker_.ranges.find(topic);
+    if (ranges == broker_.ranges.end()) return nullptr;
+    const auto range = ranges->second.known.find(index);
+    return range == ranges->second.known.end() ? nullptr : &range->second;
+  }
+
+  Sums sums_of(const std::string& topic, const Commits& commits) const {
+    Sums sums;
+    double lag = 0, stored_with_commit = 0;
+    std::size_t with_commit = 0;
+    for (const auto& [index, offset] : commits) {
+      if (offset < 0) continue;
+      sums.offsets = sums.offsets.value_or(0) + static_cast<double>(offset);
+      const auto* const range = range_of(topic, index);
+      if (range == nullptr) continue;
+      ++with_commit;
+      lag += static_cast<double>(lag_in(*range, offset));
+      stored_with_commit += static_cast<double>(lag_in(*range, 0));
+    }
+    const auto ranges = broker_.ranges.find(topic);
+    if (ranges == broker_.ranges.end()) return sums;
+    const std::size_t known = ranges->second.known.size(), all = ranges->second.partition_count;
+    if (known < all) sums.unknown_partitions = static_cast<double>(all - known);
+    if (with_commit < known) sums.lag_without_commit = stored_.at(topic) - stored_with_commit;
+    if (known > 0) sums.lag = lag + sums.lag_without_commit.value_or(0);
+    return sums;
+  }
+
+  BrokerSample broker_;
+  std::map<std::string, double> stored_;  // The offsets in the known ranges of each topic.
+};
 
 }  // namespace
 
@@ -86,17 +137,24 @@ void write_offset_metrics(Exposition& out, BrokerSample broker, SeriesDetail det
   if (detail == SeriesDetail::partitions) write_offsets(out, broker);
   auto& members = out.gauge("kafka_consumergroup_members", "Members of a group.");
   for (const auto& [group_id, group] : broker.groups) members.add({{"consumergroup", group_id}}, group.members);
-  const auto kept = std::make_shared<const BrokerSample>(std::move(broker));
-  const auto gauge = [&](std::string_view name, std::string_view help, OffsetValue value_of, SeriesDetail unit) {
-    if (unit > detail) return static_cast<void>(out.gauge(name, help));
-    out.large_gauge(name, help, [=](Exposition::Family& family) { add_series(family, *kept, value_of, unit); });
+  const auto figures = std::make_shared<const GroupFigures>(std::move(broker));
+  const auto by_partition = [&](std::string_view name, std::string_view help, auto add) {
+    if (detail != SeriesDetail::partitions) return static_cast<void>(out.gauge(name, help));
+    out.large_gauge(name, help, std::bind_front(add, figures));
   };
-  gauge("kafka_consumergroup_current_offset", "The committed offset of a group.", offset_of, SeriesDetail::partitions);
-  gauge("kafka_consumergroup_current_offset_sum", "The sum of a group's offsets in a topic.", offset_of,
-        SeriesDetail::topics);
-  gauge("kafka_consumergroup_lag", "Records between the committed offset and the high watermark.", lag_of,
-        SeriesDetail::partitions);
-  gauge("kafka_consumergroup_lag_sum", "The sum of a group's lags in a topic.", lag_of, SeriesDetail::topics);
+  using Sums = GroupFigures::Sums;
+  const auto by_topic = [&](std::string_view name, std::string_view help, GroupFigures::Figure Sums::* figure) {
+    out.large_gauge(name, help, [=](Exposition::Family& family) { figures->add_sums(family, figure); });
+  };
+  by_partition("kafka_consumergroup_current_offset", "The committed offset of a group.", &GroupFigures::add_offsets);
+  by_topic("kafka_consumergroup_current_offset_sum", "The sum of a group's offsets in a topic.", &Sums::offsets);
+  by_partition("kafka_consumergroup_lag", "Stored records between the committed offset and the high watermark.",
+               &GroupFigures::add_lags);
+  by_topic("kafka_consumergroup_lag_sum", "The lag of a group in all partitions of a topic.", &Sums::lag);
+  by_topic("muir_consumergroup_lag_without_commit",
+           "The part of a group's lag in partitions for which it has no offset.", &Sums::lag_without_commit);
+  by_topic("muir_consumergroup_unknown_partitions",
+           "Partitions that a group's lag lacks, because no leader has responded.", &Sums::unknown_partitions);
 }
 
 void write_cluster_metrics(const Scrape& scrape) {

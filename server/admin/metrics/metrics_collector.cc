@@ -182,7 +182,7 @@ Task<void> MetricsCollector::take(Sample& sample, const Exposition& out) {
   sample.eligible_leader_elections = eligible_leader_elections_;
   if (!services.has<BrokerServices>()) co_return;
   sample.broker.emplace();
-  const bool wants_groups = out.wants("kafka_consumergroup_");
+  const bool wants_groups = out.wants("kafka_consumergroup_") || out.wants("muir_consumergroup_");
   if (wants_groups || needs_broker_sample(out)) *sample.broker = co_await sample_broker(sources_, sample.image);
   if (wants_groups) co_await sample_groups(sources_, sample.image, *sample.broker);
   if (needs_coordinator_sample(out)) co_await sample_coordinators(services, sample.coordinators);

@@ -59,7 +59,18 @@ using TopicAndPartition = std::pair<std::string, std::int32_t>;
 
 struct GroupSample {
   std::size_t members = 0;
-  std::map<std::string, std::vector<std::pair<std::int32_t, std::int64_t>>> offsets;  // By topic, with the partition.
+  // By topic, with the partition.  A topic that the members subscribe to has an entry also without a commit.
+  std::map<std::string, std::vector<std::pair<std::int32_t, std::int64_t>>> offsets;
+};
+
+// What consumers can read of the partitions of a topic.
+struct TopicRanges {
+  struct Range {
+    std::int64_t log_start = 0;
+    std::int64_t high_watermark = 0;
+  };
+  std::size_t partition_count = 0;
+  std::map<std::int32_t, Range> known;  // Lacks the partitions whose leader did not respond.
 };
 
 struct BrokerSample {
@@ -73,9 +84,9 @@ struct BrokerSample {
   std::size_t offline_replicas = 0;
   std::size_t share_sessions = 0;
   std::size_t share_session_partitions = 0;
-  std::map<std::string, GroupSample> groups;                  // That this broker coordinates.
-  std::map<TopicAndPartition, std::int64_t> high_watermarks;  // Lacks those whose leader did not respond.
-  bool lacks_groups = false;                                  // A tenant's scrape has reached its limit.
+  std::map<std::string, GroupSample> groups;               // That this broker coordinates.
+  std::map<std::string, TopicRanges, std::less<>> ranges;  // Of the existing topics of these groups.
+  bool lacks_groups = false;                               // A tenant's scrape has reached its limit.
 };
 
 // The state of the coordinators of a broker.

@@ -57,8 +57,7 @@ Task<void> sample_view(const MetricSources& sources, const TenantView& view, boo
 BrokerSample with_client_names(const Tenant& tenant, BrokerSample stored) {
   const auto name = [&tenant](std::string_view text) { return std::string(tenant.to_client(text)); };
   BrokerSample result{.partitions = std::move(stored.partitions)};
-  for (const auto& [key, offset] : stored.high_watermarks)
-    result.high_watermarks[{name(key.first), key.second}] = offset;
+  for (auto& [topic, ranges] : stored.ranges) result.ranges[name(topic)] = std::move(ranges);
   for (PartitionSample& partition : result.partitions) partition.topic = name(partition.topic);
   for (auto& [id, group] : stored.groups) {
     GroupSample& renamed = result.groups[name(id)];
@@ -73,7 +72,8 @@ void scrape_topics_and_groups(const MetricSources& sources, const TenantView& vi
   sample.topics = topics_with_prefix(*sample.image, view.tenant.prefix());
   std::erase_if(sample.topics, [&view](const TopicImage* topic) { return !view.shows_topic(topic->name.name); });
   sample.traffic.resize(sample.topics.size());
-  const bool wants_groups = out.wants("kafka_consumergroup_") || out.wants("muir_groups_truncated");
+  const bool wants_groups =
+      out.wants("kafka_consumergroup_") || out.wants("muir_consumergroup_") || out.wants("muir_groups_truncated");
   sources.run_on(*sources.services.shards.front(), [&] { return sample_view(sources, view, wants_groups, sample); });
 
   TopicTraffic traffic;

@@ -6,7 +6,6 @@
 #include "server/client/admin/groups.h"
 #include "server/client/admin/json_values.h"
 #include "server/client/admin/partial_sum.h"
-#include "server/client/admin/partition_lists.h"
 
 namespace muir::server::operations {
 namespace {
@@ -48,20 +47,14 @@ void keep_only_topic(GroupState& group, const std::string& topic) {
 }
 
 // `group` does not exist if it could not be read.
-void add_lag(const GroupState& group, const PartitionOffsets& ends, json::object& row) {
+void add_lag(const GroupState& group, const LogRanges& logs, json::object& row) {
   PartialSum lag;
-  std::set<std::string_view> topics;
-  for (const auto& [key, position] : group.positions) {
-    lag.add(position.lag_behind(ends.of(key)));
-    topics.insert(key.first);
-  }
-  for (const GroupState::Member& member : group.members)
-    for (const PartitionKey& key : member.assignment) topics.insert(key.first);
+  for (const auto& [key, position] : group.positions) lag.add(group.lag_of(key, logs));
   row["member_count"] = json_known(group.exists() ? std::ssize(group.members) : -1);
   row["lag"] = json_known(lag.value());
   row["is_partial"] = lag.is_partial() || !group.exists();
   json::array& names = row["topics"].emplace_array();
-  for (const std::string_view name : topics) names.push_back(json_text(name));
+  for (const std::string& name : group.topics()) names.push_back(json_text(name));
 }
 
 }  // namespace
@@ -75,20 +68,27 @@ JsonResult list_group_lags(ClusterConnection& cluster, const std::optional<std::
   if (!brokers) return brokers.error();
   std::vector<OperationError> errors;
   GroupStates groups = read_listed_groups(cluster, *brokers, rows, errors);
-  std::set<PartitionKey> partitions;
+  std::set<std::string> names;
   for (auto& [id, group] : groups) {
     if (topic) keep_only_topic(group, *topic);
-    for (const auto& [key, position] : group.positions) partitions.insert(key);
+    names.merge(group.topics());
   }
-  const std::vector<PartitionKey> keys(partitions.begin(), partitions.end());
-  const auto layout = read_layout(cluster, topics_of(keys));
+  const auto layout = read_layout(cluster, std::vector(names.begin(), names.end()));
   if (!layout) return layout.error();
-  const PartitionOffsets ends = read_offsets(cluster, *layout, keys, kLatestTimestamp);
+  std::vector<PartitionKey> keys;
+  for (const auto& [name, described] : layout->topics) {
+    if (const auto found = layout->topic(name); !found) errors.push_back(found.error());
+    for (const auto& [index, partition] : described.partitions) keys.emplace_back(name, index);
+  }
+  const LogRanges logs = LogRanges::read(cluster, *layout, std::move(keys));
   add_warnings(warnings, errors);
-  add_warnings(warnings, ends.errors);
+  add_warnings(warnings, logs.ends.errors);
+  add_warnings(warnings, logs.starts.errors);
   json::array kept;
   for (json::value& row : rows) {
-    add_lag(groups[std::string(row.at("group_id").as_string())], ends, row.as_object());
+    GroupState group = std::move(groups[std::string(row.at("group_id").as_string())]);
+    group.add_other_partitions(*layout);
+    add_lag(group, logs, row.as_object());
     if (!topic || !row.at("topics").as_array().empty()) kept.push_back(std::move(row));
   }
   rows = std::move(kept);

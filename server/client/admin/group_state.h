@@ -12,6 +12,13 @@
 
 namespace muir::server::operations {
 
+// The first offsets and the high watermarks of partitions.
+struct LogRanges {
+  PartitionOffsets starts, ends;
+
+  static LogRanges read(ClusterConnection& cluster, const ClusterLayout& layout, std::vector<PartitionKey> partitions);
+};
+
 // What the coordinator knows about a group of any type.
 struct GroupState {
   struct Member {
@@ -25,8 +32,6 @@ struct GroupState {
   struct Position {
     std::int64_t offset = -1;  // The committed offset, or the start offset of a share group.
     std::int64_t lag = -1;     // Only the coordinators of share groups report it.
-
-    std::int64_t lag_behind(std::int64_t end_offset) const;  // -1 if it is not known.
   };
 
   std::string coordinator;  // Its address.
@@ -40,6 +45,12 @@ struct GroupState {
 
   bool exists() const { return !type.empty(); }
   bool is_share_group() const { return type == "share"; }
+
+  std::set<std::string> topics() const;  // Those with an offset or an assignment.
+  // Adds a position without an offset for each other partition of these topics.
+  void add_other_partitions(const ClusterLayout& layout);
+  // Returns how many offsets of the log follow the position, which are all if it has no offset.  -1 if it is not known.
+  std::int64_t lag_of(const PartitionKey& key, const LogRanges& logs) const;
 };
 
 // Returns a state with only the coordinator.  Makes one attempt; see ClusterConnection::retry().

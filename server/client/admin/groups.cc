@@ -67,8 +67,12 @@ json::array members_of(const GroupState& group) {
   return sorted_by(std::move(members), {"member_id"});
 }
 
-// Adds "offsets", "lag" and "warnings" to the description of a group.
-OperationResult<> add_offsets(ClusterConnection& cluster, const GroupState& group, json::object& described) {
+// Adds "offsets", "lag", "is_partial" and "warnings" to the description of a group.
+OperationResult<> add_offsets(ClusterConnection& cluster, GroupState group, json::object& described) {
+  const std::set<std::string> topics = group.topics();
+  const auto layout = read_layout(cluster, std::vector(topics.begin(), topics.end()));
+  if (!layout) return layout.error();
+  group.add_other_partitions(*layout);
   std::map<PartitionKey, std::set<std::string>> readers;
   for (const auto& [key, position] : group.positions) readers[key];
   for (const GroupState::Member& member : group.members)
@@ -76,32 +80,33 @@ OperationResult<> add_offsets(ClusterConnection& cluster, const GroupState& grou
   std::vector<PartitionKey> keys;
   keys.reserve(readers.size());
   for (const auto& [key, ids] : readers) keys.push_back(key);
-  const auto layout = read_layout(cluster, topics_of(keys));
-  if (!layout) return layout.error();
-  const PartitionOffsets ends = read_offsets(cluster, *layout, keys, kLatestTimestamp);
+  const LogRanges logs = LogRanges::read(cluster, *layout, std::move(keys));
   json::array offsets;
   PartialSum total_lag;
   for (const auto& [key, ids] : readers) {
-    const auto position = group.positions.contains(key) ? group.positions.at(key) : GroupState::Position();
-    const std::int64_t end = ends.of(key);
-    const std::int64_t lag = position.lag_behind(end);
+    const std::int64_t lag = group.lag_of(key, logs);
     total_lag.add(lag);
     json::array member_ids;
     for (const std::string& id : ids) member_ids.push_back(json_text(id));
     offsets.push_back(json::object{{"topic", json_text(key.first)},
                                    {"partition", key.second},
-                                   {"offset", json_known(position.offset)},
-                                   {"end_offset", json_known(end)},
+                                   {"offset", json_known(group.positions[key].offset)},
+                                   {"end_offset", json_known(logs.ends.of(key))},
                                    {"lag", json_known(lag)},
                                    {"member_ids", std::move(member_ids)}});
   }
   described["lag"] = json_known(total_lag.value());
+  described["is_partial"] = total_lag.is_partial();
   described["offsets"] = std::move(offsets);
-  add_warnings(described["warnings"].emplace_array(), ends.errors);
+  json::array& warnings = described["warnings"].emplace_array();
+  add_warnings(warnings, logs.ends.errors);
+  add_warnings(warnings, logs.starts.errors);
   return {};
 }
 
-OperationResult<Offsets> find_targets(ClusterConnection& cluster, const OffsetReset& reset, const GroupState& group) {
+// Also sets `starts` to the first offsets of the logs.
+OperationResult<Offsets> find_targets(ClusterConnection& cluster, const OffsetReset& reset, const GroupState& group,
+                                      PartitionOffsets& starts) {
   std::vector<std::string> names;
   names.reserve(reset.topics.size());
   for (const auto& [name, partitions] : reset.topics) names.push_back(name);
@@ -110,7 +115,9 @@ OperationResult<Offsets> find_targets(ClusterConnection& cluster, const OffsetRe
   const auto keys = select_partitions(reset.topics, *layout);
   if (!keys) return keys.error();
   const bool is_by_time = reset.target == OffsetReset::Target::time;
-  const auto firsts = read_offsets(cluster, *layout, *keys, is_by_time ? reset.value : kEarliestTimestamp);
+  starts = read_offsets(cluster, *layout, *keys, kEarliestTimestamp);
+  if (!starts.errors.empty()) return starts.errors.front();
+  const auto firsts = is_by_time ? read_offsets(cluster, *layout, *keys, reset.value) : starts;
   if (!firsts.errors.empty()) return firsts.errors.front();
   const auto ends = read_offsets(cluster, *layout, *keys, kLatestTimestamp);
   if (!ends.errors.empty()) return ends.errors.front();
@@ -161,9 +168,10 @@ JsonResult try_reset(ClusterConnection& cluster, OffsetReset reset) {
   if (reset.topics.empty()) {
     if (!group->exists()) return group_not_found(reset.group_id);
     if (group->positions.empty()) return invalid_argument("The group has no offsets. Name the topics to reset.");
-    for (const auto& [key, position] : group->positions) reset.topics[key.first].insert(key.second);
+    for (const std::string& topic : group->topics()) reset.topics[topic];
   }
-  const auto targets = find_targets(cluster, reset, *group);
+  PartitionOffsets starts;
+  const auto targets = find_targets(cluster, reset, *group, starts);
   if (!targets) return targets.error();
   if (!reset.is_dry_run) {
     if (const auto written = (deletes ? delete_offsets : write_offsets)(cluster, reset.group_id, *group, *targets);
@@ -172,11 +180,13 @@ JsonResult try_reset(ClusterConnection& cluster, OffsetReset reset) {
   }
   json::array offsets;
   for (const auto& [key, target] : *targets) {
-    const auto old = group->positions.find(key);
-    offsets.push_back(json::object{{"topic", json_text(key.first)},
-                                   {"partition", key.second},
-                                   {"old_offset", json_known(old == group->positions.end() ? -1 : old->second.offset)},
-                                   {"new_offset", json_known(target)}});
+    const std::int64_t old = group->positions.contains(key) ? group->positions.at(key).offset : -1;
+    offsets.push_back(
+        json::object{{"topic", json_text(key.first)},
+                     {"partition", key.second},
+                     {"old_offset", json_known(old)},
+                     {"new_offset", json_known(target)},
+                     {"change", deletes ? json::value() : json::value(target - std::max(old, starts.of(key)))}});
   }
   return json::object{
       {"group_id", json_text(reset.group_id)}, {"is_dry_run", reset.is_dry_run}, {"offsets", std::move(offsets)}};

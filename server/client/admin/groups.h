@@ -17,9 +17,9 @@ JsonResult list_groups(ClusterConnection& cluster);
 //  "members": [{"member_id", "instance_id", "client_id", "host", "assignment": [{"topic", "partitions": [INDEX]}]}],
 //  "offsets": [{"topic", "partition", "offset", "end_offset", "lag", "member_ids": [ID]}],
 //  "warnings"}
-// "offsets" has each partition that is assigned or has an offset: the committed one, or the start offset of a share
-// group.  The group's lag is the sum of the known lags, or null if none is known.  The assignment in a streams group is
-// what the active tasks read.
+// "offsets" has each partition of the topics with an assignment or an offset: the committed one, or the start offset of
+// a share group.  The group's lag is the sum of the known lags, or null if none is known; see "is_partial".  The
+// assignment in a streams group is what the active tasks read.
 JsonResult describe_group(ClusterConnection& cluster, const std::string& group_id);
 
 // Deletes a group without members, and its offsets.
@@ -37,7 +37,7 @@ struct OffsetReset {
   };
 
   std::string group_id;
-  // The partitions of each topic; none means all.  Without topics: all partitions for which the group has offsets.
+  // The partitions of each topic; none means all.  Without topics: all those in which the group has offsets.
   std::map<std::string, std::set<std::int32_t>> topics;
   Target target = Target::earliest;
   std::int64_t value = 0;
@@ -45,7 +45,8 @@ struct OffsetReset {
 };
 
 // Moves the offsets of a group without members.  Creates a classic group if there is none.
-// {"group_id", "is_dry_run", "offsets": [{"topic", "partition", "old_offset", "new_offset"}]}
+// {"group_id", "is_dry_run", "offsets": [{"topic", "partition", "old_offset", "new_offset", "change"}]}
+// The change counts only offsets that the log has, from its start if there is no old offset.
 JsonResult reset_offsets(ClusterConnection& cluster, const OffsetReset& reset);
 
 }  // namespace muir::server::operations

@@ -21,11 +21,4 @@ OperationResult<std::vector<PartitionKey>> select_partitions(const PartitionChoi
   return keys;
 }
 
-std::vector<std::string> topics_of(const std::vector<PartitionKey>& sorted_partitions) {
-  std::vector<std::string> topics;
-  for (const auto& [topic, partition] : sorted_partitions)
-    if (topics.empty() || topics.back() != topic) topics.push_back(topic);
-  return topics;
-}
-
 }  // namespace muir::server::operations

@@ -15,7 +15,4 @@ using PartitionChoice = std::map<std::string, std::set<std::int32_t>>;  // By to
 OperationResult<std::vector<PartitionKey>> select_partitions(const PartitionChoice& chosen,
                                                              const ClusterLayout& layout);
 
-// Returns each topic once.
-std::vector<std::string> topics_of(const std::vector<PartitionKey>& sorted_partitions);
-
 }  // namespace muir::server::operations

@@ -75,12 +75,11 @@ export async function groupsScreen(view, id) {
 
   async function refresh() {
     const group = await get(view, ["groups", id]);
-    const isPartial = group.lag !== null && group.offsets.some((row) => row.offset !== null && row.lag === null);
     view.warn("group", group);
     replace(summary, tiles([
       ["State", group.state, toneOf(group.state)], ["Type", group.type], ["Assignor", format.text(group.assignor)],
       ["Coordinator", `Broker ${group.coordinator_id}`], ["Members", group.members.length],
-      ["Lag", (isPartial ? "≥ " : "") + format.integer(group.lag)],
+      ["Lag", (group.is_partial && group.lag !== null ? "≥ " : "") + format.integer(group.lag)],
     ]));
     chart.add([group.lag === null ? null : Math.max(0, Number(group.lag))]);
     offsets.update(offsetRows(group));

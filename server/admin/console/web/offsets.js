@@ -7,7 +7,7 @@ import { action, input, onlyIf, select } from "./forms.js";
 const RANGE_MAX = 100_000;
 
 const partitionsField = () => input("Partitions, such as 0, 4-7", "partitions", { placeholder: "All" });
-const changeOf = (row) => format.difference(row.new_offset, row.old_offset);
+const changeOf = (row) => ("change" in row ? BigInt(row.change) : format.difference(row.new_offset, row.old_offset));
 
 // Returns undefined for an empty text, which means all partitions.
 function partitionsIn(text = "") {
