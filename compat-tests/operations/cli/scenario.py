@@ -128,8 +128,10 @@ class Scenario(Session):
             if kind == "classic":
                 self.varying[member.id] = "MEMBER-ID"
             members = [{"member_id": member.id, "client_id": "raw", "assignment": [{"topic": "orders", "partitions": [0, 1]}]}]
-            wanted = {"type": kind, "state": "Stable", "members": members, "lag": None, "offsets": offsets((None, None), (None, None))}
-            self.shows(f"group describe {kind}", wanted, f"orders 0 - 6 - {member.id}", before=member.heartbeat)
+            lags = (None, None, None) if kind == "share" else (8, 6, 2)
+            wanted = {"type": kind, "state": "Stable", "members": members, "lag": lags[0],
+                      "offsets": offsets((None, lags[1]), (None, lags[2]))}
+            self.shows(f"group describe {kind}", wanted, f"orders 0 - 6 {lags[1] or '-'} {member.id}", before=member.heartbeat)
             self.fails(f"group reset-offsets {kind} --topic orders --to-latest --execute", "has members")
             self.fails(f"group delete {kind} --yes", "NON_EMPTY_GROUP")
             member.leave()
@@ -188,7 +190,9 @@ class Scenario(Session):
         self.shows("user list", {"users": [{"name": "alice", "credentials": credentials}]}, "SCRAM-SHA-512 (8192 iterations)")
         alice = Session(self.login_address)
         alice.transcript = self.transcript
-        alice.shows(f"topic list {self.log_in('SCRAM-SHA-256', 'first secret')}", {"topics": [{"name": "orders"}]})
+        alice.shows(f"topic list {self.log_in('SCRAM-SHA-256', 'second')}", {"topics": [{"name": "orders"}]})
+        alice.fails(f"topic list {self.log_in('SCRAM-SHA-256', 'first secret')}", "invalid credentials", UNREACHABLE)
+        self.does("user set alice --mechanism SCRAM-SHA-256 --keep-other", "for SCRAM-SHA-256.", text="third\n")
         login = self.log_in("SCRAM-SHA-512", "second")
         partial = alice.shows(f"topic describe orders {login}", {"configs": None, "size_bytes": None}, "0 1 1 1 0 6 -")
         assert [text.split(":")[0] for text in partial["warnings"]] == ["CLUSTER_AUTHORIZATION_FAILED", "TOPIC_AUTHORIZATION_FAILED"]

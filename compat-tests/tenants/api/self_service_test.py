@@ -130,7 +130,7 @@ class OneBroker(unittest.TestCase):
             self.zenith.must("PUT", "users/changed", {"password": "new", "mechanism": mechanism})
             self.assertEqual([self.login("changed@zenith", password).status() for password in ("old", "new")], [401, 200])
             client.must("AlterUserScramCredentials", deletions=[{"name": "changed", "mechanism": number}])
-            self.assertEqual([self.login("changed@zenith", password).status() for password in ("old", "new")], [401, 401])
+            self.assertEqual([self.login("changed@zenith", password).status() for password in ("old", "new")], [401, 200])
 
     def test_only_a_current_password_of_the_tenant_logs_in(self) -> None:
         admin = add_tenant(self.operator, "brief")

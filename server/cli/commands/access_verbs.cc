@@ -102,12 +102,13 @@ struct UserOptions {
   operations::ScramUser user;
   std::string password_file;
   std::int32_t iterations = operations::kDefaultScramIterations;
+  bool keeps_other = false;
 };
 
 JsonResult set_password(ClusterConnection& cluster, const UserOptions& options) {
   auto password = read_password(options.password_file);
   if (!password) return password.error();
-  JsonResult result = set_user(cluster, options.user, *password, options.iterations);
+  JsonResult result = set_user(cluster, options.user, *password, options.iterations, options.keeps_other);
   auth::wipe(*password);
   return result;
 }
@@ -182,6 +183,7 @@ void add_user_verbs(Verbs& verbs, const Command& user) {
        [options](ClusterConnection& cluster) { return set_password(cluster, *options); }, show_set_user});
   set.add("--password-file", options->password_file, "File whose first line is the password").not_empty();
   set.add("--iterations", options->iterations, "How often the password is hashed, from 4096 to 16384").show_default();
+  set.add_flag("--keep-other", options->keeps_other, "Let the other mechanism keep its old password");
   add_with_name({"delete", "Delete the password of a user; its ACLs and quotas stay", "muir user delete alice",
                  [options](ClusterConnection& cluster) { return delete_user(cluster, options->user); },
                  show_deleted_user, Verb::Effect::destructive});

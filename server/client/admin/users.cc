@@ -1,6 +1,7 @@
 #include "server/client/admin/users.h"
 
 #include <deque>
+#include <map>
 
 #include <fmt/format.h>
 
@@ -30,6 +31,25 @@ OperationResult<std::vector<auth::ScramMechanism>> mechanisms_of(const ScramUser
   if (const auto mechanism = auth::parse_scram_mechanism(to_upper(user.mechanism))) return std::vector{*mechanism};
   return invalid_argument(
       fmt::format("The mechanism must be SCRAM-SHA-256 or SCRAM-SHA-512, not '{}'.", user.mechanism));
+}
+
+using Iterations = std::map<auth::ScramMechanism, std::int32_t>;
+
+OperationResult<Iterations> read_iterations(ClusterConnection& cluster, const std::string& user) {
+  wire::DescribeUserScramCredentialsRequest request;
+  request.users.emplace().push_back({user});
+  const auto response = cluster.call<wire::DescribeUserScramCredentialsResponse>(kAnyBroker, request);
+  if (!response) return response.error();
+  if (response->error_code != ErrorCode::NONE)
+    return refused(response->error_code, "user " + user, response->error_message);
+  Iterations found;
+  for (const auto& result : response->results) {
+    if (result.error_code != ErrorCode::NONE && result.error_code != ErrorCode::RESOURCE_NOT_FOUND)
+      return refused(result.error_code, "user " + user, result.error_message);
+    for (const auto& credential : result.credential_infos)
+      if (const auto mechanism = auth::scram_mechanism(credential.mechanism)) found[*mechanism] = credential.iterations;
+  }
+  return found;
 }
 
 using UserRequest = wire::AlterUserScramCredentialsRequest;
@@ -103,7 +123,7 @@ JsonResult list_users(ClusterConnection& cluster) {
 }
 
 JsonResult set_user(ClusterConnection& cluster, const ScramUser& user, std::string_view password,
-                    std::int32_t iterations) {
+                    std::int32_t iterations, bool keeps_other) {
   const auto mechanisms = mechanisms_of(user);
   if (!mechanisms) return mechanisms.error();
   if (const auto why = flaw_of_user(user.name); !why.empty())
@@ -113,13 +133,16 @@ JsonResult set_user(ClusterConnection& cluster, const ScramUser& user, std::stri
     return invalid_argument(fmt::format("The iterations must be from {} to {}, not {}.", auth::kScramIterationsMin,
                                         auth::kScramIterationsMax, iterations));
   }
+  auto wanted = keeps_other || user.mechanism.empty() ? OperationResult<Iterations>(Iterations())
+                                                      : read_iterations(cluster, user.name);
+  if (!wanted) return wanted.error();
+  for (const auth::ScramMechanism mechanism : *mechanisms) (*wanted)[mechanism] = iterations;
   UserRequest request;
   std::deque<OwnedBytes> secrets;
-  for (const auth::ScramMechanism mechanism : *mechanisms) {
+  for (const auto& [mechanism, count] : *wanted) {
     const OwnedBytes& salt = secrets.emplace_back(auth::random_bytes(kSaltBytes));
-    const OwnedBytes& salted =
-        secrets.emplace_back(auth::pbkdf2(auth::digest_of(mechanism), password, salt, iterations));
-    request.upsertions.push_back({user.name, static_cast<std::int8_t>(mechanism), iterations, salt, salted});
+    const OwnedBytes& salted = secrets.emplace_back(auth::pbkdf2(auth::digest_of(mechanism), password, salt, count));
+    request.upsertions.push_back({user.name, static_cast<std::int8_t>(mechanism), count, salt, salted});
   }
   auto changed = alter(cluster, request, &UserRequest::upsertions, cluster.is_about_tenant());
   for (OwnedBytes& secret : secrets) auth::wipe(secret);

@@ -18,11 +18,12 @@ struct ScramUser {
 
 inline constexpr std::int32_t kDefaultScramIterations = 4096;
 
-// Creates a user or changes its password.  Only the salted hash of the password is sent.  Each mechanism is a request
+// Creates a user or changes its password.  With one mechanism it also replaces the password of the other, if the user
+// has one, unless `keeps_other`.  Only the salted hash of the password is sent.  Each mechanism is a request
 // of its own, so after a failure one of them may have changed.
 // {"name", "mechanisms": [NAME], "iterations"}
 JsonResult set_user(ClusterConnection& cluster, const ScramUser& user, std::string_view password,
-                    std::int32_t iterations = kDefaultScramIterations);
+                    std::int32_t iterations = kDefaultScramIterations, bool keeps_other = false);
 
 // Deletes credentials.  Fails with RESOURCE_NOT_FOUND if the user has none of them.
 // {"name", "mechanisms": [NAME]}
