@@ -46,9 +46,11 @@ class InBrowser(unittest.TestCase):
         browser.call("/url", {"url": f"http://{self.credentials}{self.node.address}/#/{route}"})
         browser.find("main[aria-busy=false] h1")
 
-    def submit(self, button: str, **fields: str) -> None:
+    def submit(self, button: str, *options: str, **fields: str) -> None:
         """Opens a dialog, fills it, and confirms."""
         browser.click("main button", button)
+        for option in options:
+            browser.click("dialog option", option)
         for name, text in fields.items():
             browser.fill(f"dialog [name='{name}']", text)
         browser.click("dialog button:not([type])")
@@ -242,10 +244,11 @@ class Changes(InBrowser):
                                       ("acls", "Add ACL", {"principal": f"User:{MARKUP}", "resource_name": MARKUP}),
                                       ("quotas", "Set quota", {"client-id": MARKUP, "value": "1000"})):
             self.open(route)
-            self.submit(button, **fields)
+            self.submit(button, *["GROUP"] * (route == "acls"), **fields)  # No topic can have this name.
             self.wait_for_row(MARKUP)
             if route == "acls":
                 browser.fill("[name=principal]", "User:other")
+                browser.click("[name=type] option", "GROUP")
                 browser.fill("[name=name]", MARKUP + ENTER)
                 browser.find("#explanation .bad", "DENIED")
                 browser.find("#explanation td", f"User:{MARKUP}")
