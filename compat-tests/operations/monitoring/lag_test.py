@@ -43,10 +43,13 @@ class Figures(unittest.TestCase):
             api.must("DELETE", "topics/orders/records", {"before": "offset", "value": log.start, "partitions": [index]})
         groups = {f"g{count}": [chance.randrange(220) for _ in range(count)] for count in range(PARTITIONS + 1)}
         for group, offsets in groups.items():
-            api.commit(group, "orders", offsets) if offsets else api.join(group, "orders")
+            if offsets:
+                api.commit(group, "orders", offsets)
+            else:
+                api.join(group, "orders")
         listed = {row["group_id"]: row["lag"] for row in api.get("group-lags")["groups"]}
         for group, offsets in groups.items():
-            lags = [sum(one >= offset for one in log) for log, offset in zip(logs, offsets + [0] * PARTITIONS)]
+            lags = [sum(one >= offset for one in log) for log, offset in zip(logs, offsets + [0] * PARTITIONS, strict=False)]
             described = json.loads(must_muir("group", "describe", group, "-b", api.nodes[0].address, "-o", "json"))
             self.assertEqual([row["lag"] for row in described["offsets"]], lags, group)
             self.assertEqual([described["lag"], listed[group], self.metric("kafka_consumergroup_lag_sum", group)], [sum(lags)] * 3)
@@ -58,9 +61,7 @@ class Figures(unittest.TestCase):
     def test_it_says_when_it_lacks_partitions(self) -> None:
         api = self.api
         api.commit("g", "orders", [0])
-        needed = {api.get("groups/g")["coordinator_id"]}
-        lost = next(node for node in reversed(api.nodes) if node.node_id not in needed)
-        lost.kill()
+        api.nodes[1 if api.get("groups/g")["coordinator_id"] == 3 else 2].kill()
         eventually("two partitions are unknown", lambda: self.metric("muir_consumergroup_unknown_partitions", "g") == 2)
         eventually("the group is described", lambda: api.call("GET", "groups/g")[1].get("is_partial"))
 

@@ -133,22 +133,22 @@ std::size_t members_of(const ClassicGroup& group) { return group.members().size(
 std::size_t members_of(const consumer::ConsumerGroup& group) { return group.members().size(); }
 std::size_t members_of(const streams::Group& group) { return group.members.all().size(); }
 
-using TopicNames = std::vector<std::string_view>;
+using SubscribedNames = std::vector<std::string_view>;
 
-TopicNames subscriptions_of(const ClassicGroup& group) {
+SubscribedNames subscriptions_of(const ClassicGroup& group) {
   const auto& topics = group.subscribed_topics();
-  return topics ? TopicNames(topics->begin(), topics->end()) : TopicNames();
+  return topics ? SubscribedNames(topics->begin(), topics->end()) : SubscribedNames();
 }
 
-TopicNames subscriptions_of(const consumer::ConsumerGroup& group) {
-  TopicNames names;
+SubscribedNames subscriptions_of(const consumer::ConsumerGroup& group) {
+  SubscribedNames names;
   for (const auto& [name, count] : group.topics()) names.emplace_back(name);
   return names;
 }
 
-TopicNames subscriptions_of(const streams::Group& group) {
+SubscribedNames subscriptions_of(const streams::Group& group) {
   if (group.topology == nullptr) return {};
-  TopicNames names = group.topology->required_topics();
+  SubscribedNames names = group.topology->required_topics();
   std::erase_if(names, [&group](std::string_view name) { return group.topology->reader_of(name) == nullptr; });
   return names;
 }
@@ -189,7 +189,7 @@ class GroupSampler {
   }
 
   // Returns how many it has visited.
-  std::size_t add_topics(const std::string& group_id, const TopicNames& topics) {
+  std::size_t add_topics(const std::string& group_id, const SubscribedNames& topics) {
     GroupSample& group = sample_.groups[group_id];
     for (const std::string_view topic : topics) {
       if (view_ != nullptr && !view_->shows_topic(topic)) continue;
