@@ -132,10 +132,13 @@ class Locks(unittest.TestCase):
                     eventually(f"the audit log says: {reason}", functools.partial(self.is_last_reason, "acme", reason))
         self.assertIn("Rejected a tenant's user on the admin listener tenant=acme", self.broker.log.read_text())
         self.operator.must("PUT", "tenants/acme", {"settings": base | {"listeners": "STRONG"}})
+        self.operator.must("DELETE", "tenants/acme/users/al")
         for mechanism, is_offered in ((SHA_256, False), (SHA_512, True)):
             self.operator.must("PUT", "tenants/acme/users/al", {"password": mechanism, "mechanism": mechanism})
             found = self.kafka_admits("acme", "STRONG", mechanism), self.doors(DescribedClient(user.address, "al@acme", mechanism))
             self.assertEqual(found, (True, OPEN) if is_offered else (False, SHUT))
+        changed = self.operator.must("PUT", "tenants/acme/users/al", {"password": "new", "mechanism": SHA_256})
+        self.assertEqual((changed["mechanisms"], self.kafka_admits("acme", "STRONG", SHA_512)), ([SHA_256, SHA_512], False))
 
     def is_last_reason(self, tenant: str, reason: str) -> bool:
         lines = [line for file in self.folder.glob(f"audit/{tenant}.*") for line in file.read_text().splitlines() if "= HTTP" in line]

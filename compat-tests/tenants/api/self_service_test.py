@@ -12,6 +12,7 @@ import unittest
 from typing import Any
 
 from harness.cluster.cluster import Cluster
+from harness.commands import must_muir
 from harness.console_node import AUTHORIZER, SECONDS_MAX, WRITABLE, Console, ConsoleNode
 from harness.polling import eventually
 from harness.proxy_process import Proxy
@@ -127,10 +128,11 @@ class OneBroker(unittest.TestCase):
         for number, mechanism in enumerate(("SCRAM-SHA-256", "SCRAM-SHA-512"), 1):
             self.zenith.must("PUT", "users/changed", {"password": "old"})
             self.assertEqual(self.login("changed@zenith", "old").status(), 200)
-            self.zenith.must("PUT", "users/changed", {"password": "new", "mechanism": mechanism})
+            must_muir("user", "set", "changed", "--mechanism", mechanism, "--keep-other", "-b", self.node.host.addresses["ONE"],
+                      given="new\n")
             self.assertEqual([self.login("changed@zenith", password).status() for password in ("old", "new")], [401, 200])
             client.must("AlterUserScramCredentials", deletions=[{"name": "changed", "mechanism": number}])
-            self.assertEqual([self.login("changed@zenith", password).status() for password in ("old", "new")], [401, 200])
+            self.assertEqual([self.login("changed@zenith", password).status() for password in ("old", "new")], [401, 401])
 
     def test_only_a_current_password_of_the_tenant_logs_in(self) -> None:
         admin = add_tenant(self.operator, "brief")

@@ -35,19 +35,16 @@ OperationResult<std::vector<auth::ScramMechanism>> mechanisms_of(const ScramUser
 
 using Iterations = std::map<auth::ScramMechanism, std::int32_t>;
 
+// The operator can only list all users of a tenant.
 OperationResult<Iterations> read_iterations(ClusterConnection& cluster, const std::string& user) {
-  wire::DescribeUserScramCredentialsRequest request;
-  request.users.emplace().push_back({user});
-  const auto response = cluster.call<wire::DescribeUserScramCredentialsResponse>(kAnyBroker, request);
-  if (!response) return response.error();
-  if (response->error_code != ErrorCode::NONE)
-    return refused(response->error_code, "user " + user, response->error_message);
+  const auto listed = list_users(cluster);
+  if (!listed) return listed.error();
   Iterations found;
-  for (const auto& result : response->results) {
-    if (result.error_code != ErrorCode::NONE && result.error_code != ErrorCode::RESOURCE_NOT_FOUND)
-      return refused(result.error_code, "user " + user, result.error_message);
-    for (const auto& credential : result.credential_infos)
-      if (const auto mechanism = auth::scram_mechanism(credential.mechanism)) found[*mechanism] = credential.iterations;
+  for (const json::value& one : listed->at("users").as_array()) {
+    if (one.at("name") != json_text(user)) continue;
+    for (const json::value& credential : one.at("credentials").as_array())
+      if (const auto mechanism = auth::parse_scram_mechanism(credential.at("mechanism").as_string()))
+        found[*mechanism] = credential.at("iterations").to_number<std::int32_t>();
   }
   return found;
 }
