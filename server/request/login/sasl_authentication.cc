@@ -107,6 +107,8 @@ Task<SaslOutcome> refuse(Services& services, Session& session, std::string user,
                          std::string reason) {
   if (message.empty()) message = wrong_credentials(session.sasl->what(), session.sasl->mechanism());
   audit_failure(services, session, user, message);
+  // A name that could attack a directory reaches no log either.
+  if (session.sasl->config().plain_verifier && !auth::is_safe_user_name(user)) user.clear();
   co_await fail_authentication(session, std::move(reason), std::move(user));
   SaslOutcome outcome;
   outcome.has_failed = true;
