@@ -70,7 +70,7 @@ set(MUIR_HEADER server)
 muir_library(server/tenancy USES server/metadata PARTS tenant audit quota)
 muir_library(server/registry USES server/metadata server/schemas)
 muir_library(server/client USES server/metadata server/schemas server/transport
-             PARTS connection records pages admin balancer links tiering doctor plugins schemas search)
+             PARTS connection status links records pages admin balancer tiering doctor plugins schemas search)
 muir_library(server/kraft CORE USES server/errors server/metadata
              PARTS quorum/log quorum/format quorum quorum/network controller/state controller/partitions controller/brokers
                    controller/security controller/configs controller/topics controller channel)
