@@ -20,6 +20,14 @@ inline constexpr std::string_view kOpenTenants = "@open";
 // an empty TENANT selects all.  The keys of the result are `from`, `to`, `is_final` and `TENANT/CLUSTER_ID`.
 inline constexpr std::string_view kUsageInPeriod = "@usage/";
 
+// A user of a tenant may describe these two names: its tenant's state, limits and usage, and with `FROM/TO` after the
+// second one its usage in a period.
+inline constexpr std::string_view kOwnTenant = "@self", kOwnUsageInPeriod = "@self/";
+
+// The description of a tenant has the first key while its records are rejected for a limit, and the second one if the
+// broker may lack its last changes and usage.
+inline constexpr std::string_view kTenantIsFullKey = "broker.is.full", kTenantIsOutdatedKey = "broker.is.outdated";
+
 // Keys that begin with @ are no settings.  A broker that does not know one of them rejects the whole request.
 // The first one creates the tenant.  The second creates it or replaces its settings.  Otherwise it has to exist.
 inline constexpr std::string_view kCreateTenantKey = "@create";

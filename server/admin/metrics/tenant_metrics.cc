@@ -49,7 +49,9 @@ void write_cluster_usage(Exposition& out, const TenantRows& rows, const Metadata
   auto& stored = out.gauge("muir_tenant_cluster_stored_bytes", "Stored bytes on all brokers, by their last reports.");
   auto& topics = out.gauge("muir_tenant_cluster_topics", "Topics of the tenant.");
   auto& partitions = out.gauge("muir_tenant_cluster_partitions", "Partitions of the tenant.");
+  auto& full = out.gauge("muir_tenant_full", "1 while the tenant's records are rejected for its limit of bytes.");
   for (const auto& [labels, sample] : rows) {
+    full.add(labels, sample->tenant->is_active() && !sample->tenant->refusal_of_records().empty());
     const TopicCounts counts = count_topics(cluster, sample->tenant->prefix());
     stored.add(labels, sample->cluster_stored_bytes);
     topics.add(labels, counts.topics);

@@ -10,6 +10,7 @@
 #include "server/broker/tenants/tenant_deletion.h"
 #include "server/config/files/config_text.h"
 #include "server/config/name_flaws.h"
+#include "server/config/tenant_resource.h"
 #include "server/config/topics/topic_config.h"
 #include "server/metadata/image/record_frame.h"
 #include "server/metadata/links/deletion_calls.h"
@@ -189,6 +190,10 @@ bool has_tiered_topic(const MetadataImage& cluster, const std::string& prefix) {
   });
 }
 
+bool is_full(const TenantTable::Entry& entry) {
+  return entry.tenant && entry.tenant->is_active() && !entry.tenant->refusal_of_records().empty();
+}
+
 }  // namespace
 
 void add_differences(std::string_view tenant, std::string_view kind, const ConfigMap& before, const ConfigMap& after,
@@ -278,6 +283,8 @@ std::string problem_of(const std::string& name, const TenantTable::Entry& entry,
     return settings ? "" : settings.error().message;
   }
   std::vector<std::string> problems;
+  if (is_full(entry))
+    problems.emplace_back("it has reached max.stored.bytes or max.remote.bytes, so its records are rejected");
   for (const auto& [node_id, figures] : entry.usage) {
     if (figures.key_problem == 0 || entry.is_deleted() || !entry.brokers->trusts_report_of(node_id)) continue;
     const KeyStatus status{.problem = static_cast<KeyStatus::Problem>(figures.key_problem)};
@@ -299,6 +306,7 @@ ConfigMap describe_tenant(const std::string& name, const TenantTable::Entry& ent
     if (TenantSecurity::is_secret(key)) value = kHiddenSetting;
   if (std::string problem = problem_of(name, entry, cluster); !problem.empty()) shown["problem"] = std::move(problem);
   if (!entry.tenant) return shown;
+  if (is_full(entry)) shown.emplace(kTenantIsFullKey, "true");
   shown["cluster.id"] = entry.tenant->cluster_id();
   shown["prefix"] = entry.tenant->prefix();
   std::set<std::string> users;

@@ -143,7 +143,28 @@ Task<void> UsageHistory::store_before_stop() {
 
 // --- queries
 
-Task<CallResult<ConfigMap>> UsageHistory::query(UsagePeriod period) {
+Task<CallResult<ConfigMap>> UsageHistory::query_in_turn(UsagePeriod period) {
+  constexpr std::chrono::seconds kTurnWaitMax{5};
+  constexpr int kPausesPerQuery = 9;
+  const std::string tenant = period.tenant();
+  for (const Instant deadline = services_.clock.now() + kTurnWaitMax;;) {
+    std::erase_if(next_queries_, [this](const auto& next) { return next.second <= services_.clock.now(); });
+    if (!has_query_of_tenant_ && !next_queries_.contains(tenant)) break;
+    const bool is_running = co_await pauses_.sleep(kHistoryPause);
+    if (!is_running || services_.clock.now() >= deadline)
+      co_return CallError{wire::ErrorCode::THROTTLING_QUOTA_EXCEEDED,
+                          "Too many periods are requested. Try again later"};
+  }
+  has_query_of_tenant_ = true;
+  const Instant began = services_.clock.now();
+  auto result = co_await query(std::move(period));
+  has_query_of_tenant_ = false;
+  next_queries_[tenant] = services_.clock.now() + kPausesPerQuery * (services_.clock.now() - began);
+  co_return result;
+}
+
+Task<CallResult<ConfigMap>> UsageHistory::query(UsagePeriod period, bool is_for_tenant) {
+  if (is_for_tenant) co_return co_await query_in_turn(std::move(period));
   if (queries_ == kQueriesMax) co_return history_failure("too many periods are being computed");
   ++queries_;
   auto result = co_await add_up(std::move(period));

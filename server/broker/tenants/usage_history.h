@@ -35,8 +35,9 @@ class UsageHistory {
   // Stores what has happened since the last round, if no other broker runs that knows it.
   Task<void> store_before_stop();
 
-  // Returns what kUsageInPeriod describes.  Fails with REQUEST_TIMED_OUT and the reason.
-  Task<CallResult<ConfigMap>> query(UsagePeriod period);
+  // Returns what kUsageInPeriod describes.  Fails with REQUEST_TIMED_OUT and the reason.  The queries of
+  // tenants wait for each other, and those of one tenant take at most a tenth of the time.
+  Task<CallResult<ConfigMap>> query(UsagePeriod period, bool is_for_tenant = false);
 
  private:
   UsageLedger::Now now() const { return {services_.clock.now(), services_.clock.wall_ms()}; }
@@ -44,6 +45,7 @@ class UsageHistory {
   Task<CallResult<>> take_due_round();
   Task<CallResult<>> store(UsageLedger::Round round);
   std::string problem_of_clock() const;
+  Task<CallResult<ConfigMap>> query_in_turn(UsagePeriod period);
   Task<CallResult<ConfigMap>> add_up(UsagePeriod wanted);
   Task<CallResult<bool>> read_from(Offset first, UsagePeriod& period, Instant deadline);
 
@@ -56,6 +58,8 @@ class UsageHistory {
   Periodic pauses_;
   int passes_with_round_due_ = 0;
   int queries_ = 0;
+  bool has_query_of_tenant_ = false;
+  std::map<std::string, Instant> next_queries_;  // By tenant.
 };
 
 }  // namespace muir::server

@@ -80,10 +80,10 @@ void add_addresses(const Services& services, const Tenant& tenant, ConfigMap& ke
   }
 }
 
-Task<Description> describe_usage(TenantStore& store, std::string_view period_text) {
+Task<Description> describe_usage(TenantStore& store, std::string period_text, bool is_for_tenant) {
   auto period = UsagePeriod::parse(period_text);
   if (!period) co_return Description{{ErrorCode::INVALID_CONFIG, period.error().message}, {}};
-  auto usage = co_await store.history().query(std::move(*period));
+  auto usage = co_await store.history().query(std::move(*period), is_for_tenant);
   if (!usage) co_return Description{{usage.error().code, usage.error().message}, {}};
   co_return Description{{}, std::move(*usage)};
 }
@@ -93,10 +93,11 @@ Task<Description> describe_at_home(Services& services, std::string name) {
   // A health check must not wait for the leader of the topic.
   const bool is_check = name == kTenantsWithProblems || name == kUnlimitedTenants || name == kOpenTenants;
   // Without a leader of their topic, the last known tenants are better than none.
-  if (store.is_loaded() && !is_check) static_cast<void>(co_await store.read_to_end());
+  Result<> is_current = ok();
+  if (store.is_loaded() && !is_check) is_current = co_await store.read_to_end();
   if (!store.is_loaded()) co_return Description{{ErrorCode::REQUEST_TIMED_OUT, "The tenants are not loaded yet"}, {}};
   if (name.starts_with(kUsageInPeriod))
-    co_return co_await describe_usage(store, std::string_view(name).substr(kUsageInPeriod.size()));
+    co_return co_await describe_usage(store, name.substr(kUsageInPeriod.size()), false);
   Description description;
   if (is_check) {
     description.keys = find_tenants(name, store.table(), *services.get<NodeServices>().publisher.published());
@@ -107,8 +108,34 @@ Task<Description> describe_at_home(Services& services, std::string name) {
   } else if (const TenantTable::Entry* const entry = store.table().find(name)) {
     description.keys = describe_tenant(name, *entry, *services.get<NodeServices>().publisher.published());
     if (entry->tenant && !entry->is_deleted()) add_addresses(services, *entry->tenant, description.keys);
+    if (!is_current) description.keys.emplace(kTenantIsOutdatedKey, "true");
   } else {
     description.error = {ErrorCode::RESOURCE_NOT_FOUND, fmt::format("The tenant {} does not exist", name)};
+  }
+  co_return description;
+}
+
+// A tenant gets nothing about brokers and security, nor the usage of an earlier tenant that had its name.
+Task<Description> describe_for_tenant(Services& services, std::string tenant, std::string cluster_id,
+                                      std::string name) {
+  TenantStore& store = services.get<TenantStore>();
+  const TenantTable::Entry* const entry = store.table().find(tenant);
+  Description description;
+  if (name.starts_with(kOwnUsageInPeriod)) {
+    if (std::ranges::count(name, '/') != 2) co_return Description{{ErrorCode::INVALID_CONFIG, "Expected FROM/TO"}, {}};
+    const std::string period = fmt::format("{}/{}", name.substr(kOwnUsageInPeriod.size()), tenant);
+    description = co_await describe_usage(store, period, true);
+    const std::string own = fmt::format("{}/{}", tenant, cluster_id);
+    std::erase_if(description.keys,
+                  [&own](const auto& one) { return one.first.find('/') != std::string::npos && one.first != own; });
+  } else if (entry != nullptr && entry->cluster_id == cluster_id) {
+    description.keys = describe_tenant(tenant, *entry, *services.get<NodeServices>().publisher.published());
+    std::erase_if(description.keys, [](const auto& one) {
+      return !one.first.starts_with("usage.") && !one.first.starts_with("max.") && one.first != "state" &&
+             one.first != kTenantIsFullKey;
+    });
+    if (description.keys.contains(std::string(kTenantIsFullKey)))
+      description.keys["problem"] = entry->tenant->refusal_of_records();
   }
   co_return description;
 }
@@ -203,7 +230,14 @@ Task<wire::DescribeConfigsResponse> describe_tenant(RequestContext& ctx, const w
   const auto description = std::make_shared<Description>();
   ctx.keep_alive(description);
   if (ctx.may_cluster(auth::Operation::DESCRIBE_CONFIGS)) {
-    const auto describe = [&] { return describe_at_home(ctx.services(), std::string(result.resource_name)); };
+    const Tenant* const tenant = ctx.session().tenant;
+    const std::string own_name = tenant == nullptr ? "" : tenant->name(),
+                      own_id = tenant == nullptr ? "" : tenant->cluster_id();
+    const std::string name(tenant == nullptr ? result.resource_name : tenant->to_client(result.resource_name));
+    const auto describe = [&] {
+      return own_name.empty() ? describe_at_home(ctx.services(), name)
+                              : describe_for_tenant(ctx.services(), own_name, own_id, name);
+    };
     *description = co_await call(*ctx.services().shards.front(), describe);
   } else {
     description->error = {ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "Request needs DESCRIBE_CONFIGS permission."};

@@ -23,8 +23,8 @@ bool is_about_a_tenant(RequestContext& ctx, const Request& request) {
          request.resources.front().resource_type == kTenantResourceType;
 }
 
-// Both serve a request for which is_about_a_tenant() holds.  Describing needs DESCRIBE_CONFIGS on the cluster. Changing
-// needs ALTER, as changing ACLs does.
+// Both serve a request for which is_about_a_tenant() holds, and the first also a tenant's request about itself.
+// Describing needs DESCRIBE_CONFIGS on the cluster.  Changing needs ALTER, as changing ACLs does.
 Task<wire::DescribeConfigsResponse> describe_tenant(RequestContext& ctx, const wire::DescribeConfigsRequest& request);
 Task<wire::IncrementalAlterConfigsResponse> alter_tenant(RequestContext& ctx,
                                                          const wire::IncrementalAlterConfigsRequest& request);

@@ -7,9 +7,11 @@
 #include <fmt/ranges.h>
 
 #include "server/handlers/steps/forward.h"
+#include "server/handlers/steps/tenant_administration.h"
 #include "server/handlers/tenant/ordinary_handler.h"
 #include "server/handlers/tenant/tenant_apis.h"
 #include "server/request/serve.h"
+#include "server/runtime/troubles.h"
 #include "server/tenancy/tenant/broker_keys.h"
 #include "server/tenancy/tenant/tenant.h"
 #include "wire/schema/describe_configs_request.h"
@@ -35,7 +37,31 @@ void show_as_tenants_broker(RequestContext& ctx, std::vector<Entry>& entries) {
   }
 }
 
+// The only trouble that a tenant sees is its own full storage.  Any of its users would learn of it by writing.
+wire::DescribeConfigsResponse describe_own_troubles(const Tenant& tenant, std::string_view broker_id) {
+  wire::DescribeConfigsResponse response;
+  auto& result = response.results.emplace_back();
+  result.resource_type = static_cast<std::int8_t>(ConfigResourceType::BROKER);
+  result.resource_name = broker_id;
+  if (tenant.refusal_of_records().empty()) return response;
+  const TroubleKind& kind = kind_of_trouble(Job::full_disk);
+  result.configs.push_back({.name = kTroublesKey, .value = kind.name});
+  result.configs.back().synonyms = {{"message", tenant.refusal_of_records()},
+                                    {"effect", "Records are rejected."},
+                                    {"remedy", "Delete records, or ask for a higher limit."}};
+  return response;
+}
+
 Task<wire::DescribeConfigsResponse> describe_configs(RequestContext& ctx, const wire::DescribeConfigsRequest& request) {
+  if (request.resources.size() == 1) {
+    const auto& only = request.resources.front();
+    if (only.resource_type == kTenantResourceType &&
+        only.resource_name.starts_with(ctx.session().tenant->prefix() + std::string(kOwnTenant)))
+      co_return co_await describe_tenant(ctx, request);
+    if (config_resource_type_of(only.resource_type) == ConfigResourceType::BROKER &&
+        only.configuration_keys == std::vector{kTroublesKey})
+      co_return describe_own_troubles(*ctx.session().tenant, only.resource_name);
+  }
   wire::DescribeConfigsResponse response = co_await handle(ctx, request);
   for (auto& result : response.results) {
     const ConfigResourceType type = config_resource_type_of(result.resource_type);

@@ -29,8 +29,8 @@ const PartitionRegistration* find_registration(RequestContext& ctx, std::string_
   return found == nullptr || !ctx.owns(found->name) ? nullptr : found->partition(PartitionId{index});
 }
 
-// The free space of the disks would show what the other tenants store.  So it is the tenant's limit, or the size of the
-// disks, less its own logs.
+// The free space of the disks would show what the other tenants store.  So it is what the tenant's limit leaves on all
+// brokers together, or else the size of the disks less its own logs.
 Task<wire::DescribeLogDirsResponse> describe_log_dirs(RequestContext& ctx,
                                                       const wire::DescribeLogDirsRequest& request) {
   wire::DescribeLogDirsResponse response = co_await handle(ctx, request);
@@ -51,8 +51,11 @@ Task<wire::DescribeLogDirsResponse> describe_log_dirs(RequestContext& ctx,
   response.results.clear();
   auto& dir = response.results.emplace_back();
   dir.log_dir = kLogDir;
-  dir.total_bytes = ctx.session().tenant->settings().limits.stored_bytes.value_or(disk_bytes);
-  dir.usable_bytes = std::max<std::int64_t>(dir.total_bytes - own_bytes, 0);
+  const Tenant& tenant = *ctx.session().tenant;
+  const std::optional<std::int64_t>& limit = tenant.settings().limits.stored_bytes;
+  if (limit) own_bytes = std::max(own_bytes, tenant.usage()->stored_bytes());
+  dir.total_bytes = limit.value_or(disk_bytes);
+  dir.usable_bytes = tenant.refusal_of_records().empty() ? std::max<std::int64_t>(dir.total_bytes - own_bytes, 0) : 0;
   for (auto& [name, partitions] : logs) dir.topics.push_back({.name = name, .partitions = std::move(partitions)});
   co_return response;
 }
