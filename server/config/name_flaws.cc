@@ -54,6 +54,13 @@ std::string_view flaw_of_user(std::string_view name) {
   return name == "*" ? "in ACLs, this name stands for all users" : flaw_of_name(name);
 }
 
+std::string_view flaw_of_scram_user(std::string_view name) {
+  if (const auto why = flaw_of_user(name); !why.empty()) return why;
+  const bool is_ascii =
+      std::ranges::all_of(name, [](char letter) { return static_cast<unsigned char>(letter) < 0x80; });
+  return is_ascii ? "" : "Kafka's SCRAM accepts only names in ASCII";
+}
+
 std::string_view flaw_of_principal(std::string_view principal, bool is_literal) {
   if (!principal.starts_with(kUserType)) return "every principal begins with User:, in this spelling";
   const std::string_view name = principal.substr(kUserType.size());

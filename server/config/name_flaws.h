@@ -10,6 +10,7 @@ namespace muir::server {
 
 std::string_view flaw_of_name(std::string_view name);
 std::string_view flaw_of_user(std::string_view name);
+std::string_view flaw_of_scram_user(std::string_view name);
 
 // With `is_literal`, the writer has said that a `*` is a letter of the name.
 std::string_view flaw_of_principal(std::string_view principal, bool is_literal);

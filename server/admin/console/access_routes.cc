@@ -20,8 +20,13 @@ JsonResult set_user(ApiCall& call) {
   return operations::set_user(call.cluster, user, password);
 }
 
-JsonResult delete_user(operations::ClusterConnection& cluster, const std::string& name) {
-  return operations::delete_user(cluster, {name, ""});
+JsonResult delete_user(ApiCall& call) {
+  const bool removes_access = call.arguments.boolean("remove_access").value_or(false);
+  const bool is_dry_run = call.arguments.boolean("is_dry_run").value_or(false);
+  if (auto valid = call.arguments.finish(); !valid) return valid.error();
+  if (!is_dry_run) return operations::delete_user(call.cluster, {call.name, ""}, removes_access);
+  return json::object{{"name", call.name},
+                      {removes_access ? "removed" : "remaining", operations::access_of_user(call.cluster, call.name)}};
 }
 
 JsonResult add_acl(operations::ClusterConnection& cluster, const operations::AclFields& acl) {
@@ -104,7 +109,6 @@ operations::QuotaChanges read_quota_values(ApiArguments& arguments) {
 
 JsonResult alter_quotas(ApiCall& call) {
   const operations::QuotaEntity entity = call.arguments.texts("entity");
-  if (entity.empty()) call.arguments.reject("entity", "is required");
   const operations::QuotaChanges changes = read_quota_values(call.arguments);
   if (auto valid = call.arguments.finish(); !valid) return valid.error();
   return operations::alter_quotas(call.cluster, entity, changes);
@@ -137,7 +141,7 @@ constexpr ApiRoute kAccessRoutes[] = {
     {"DELETE", "connections", close_connections},
     {"GET", "users", without_arguments<operations::list_users>},
     {"PUT", "users/*", set_user},
-    {"DELETE", "users/*", without_arguments<delete_user>},
+    {"DELETE", "users/*", delete_user},
     {"GET", "acls", with_acl_fields<operations::list_acls>},
     {"POST", "acls", with_acl_fields<add_acl>},
     {"DELETE", "acls", with_acl_fields<operations::remove_acls>},
@@ -146,7 +150,7 @@ constexpr ApiRoute kAccessRoutes[] = {
     {"PATCH", "quotas", alter_quotas},
     {"GET", "tenants/*/users", without_arguments<operations::list_users>},
     {"PUT", "tenants/*/users/*", set_user},
-    {"DELETE", "tenants/*/users/*", without_arguments<delete_user>},
+    {"DELETE", "tenants/*/users/*", delete_user},
     {"GET", "tenants/*/acls", with_acl_fields<operations::list_acls>},
     {"POST", "tenants/*/acls", with_acl_fields<add_acl>},
     {"PUT", "tenants/*/acls", put_acls},

@@ -5,9 +5,11 @@
 #include "server/client/admin/configs.h"
 #include "server/client/admin/group_lags.h"
 #include "server/client/admin/groups.h"
+#include "server/client/admin/health.h"
 #include "server/client/admin/json_values.h"
 #include "server/client/admin/reassignments.h"
 #include "server/client/admin/record_deletion.h"
+#include "server/client/admin/removal_preview.h"
 #include "server/client/admin/replica_sizes.h"
 #include "server/client/admin/time_argument.h"
 #include "server/client/admin/topics.h"
@@ -77,8 +79,12 @@ JsonResult add_partitions(ApiCall& call) {
 
 JsonResult delete_topic(ApiCall& call) {
   const std::string accepted = call.arguments.text("accept").value_or("");
+  const bool is_dry_run = call.arguments.boolean("is_dry_run").value_or(false);
   if (auto valid = call.arguments.finish(); !valid) return valid.error();
-  return operations::delete_topic(call.cluster, call.name, accepted);
+  if (!is_dry_run) return operations::delete_topic(call.cluster, call.name, accepted);
+  const JsonResult removal = operations::preview_topic_deletion(call.cluster, call.name, accepted);
+  if (!removal) return removal;
+  return json::object{{"name", call.name}, {"removal", *removal}};
 }
 
 // Adds the default and the description of each key that this node knows.
@@ -102,8 +108,14 @@ template <ResourceType Type>
 JsonResult alter_configs(ApiCall& call) {
   const operations::ConfigChanges changes = call.arguments.texts("configs");
   if (changes.empty()) call.arguments.reject("configs", "is required");
+  const bool is_dry_run = call.arguments.boolean("is_dry_run").value_or(false);
   if (auto valid = call.arguments.finish(); !valid) return valid.error();
-  return operations::alter_configs(call.cluster, {Type, call.name}, changes);
+  JsonResult result = operations::alter_configs(call.cluster, {Type, call.name}, changes, "", is_dry_run);
+  if (!result || !is_dry_run) return result;
+  const JsonResult removal = operations::preview_config_change(call.cluster, {Type, call.name}, changes);
+  if (!removal) return removal;
+  result->as_object()["removal"] = *removal;
+  return result;
 }
 
 std::int64_t read_offset_or_time(ApiArguments& arguments, bool is_time) {
@@ -180,7 +192,7 @@ JsonResult with_optional_topic(ApiCall& call) {
 }
 
 constexpr ApiRoute kClusterRoutes[] = {
-    {"GET", "cluster", without_arguments<operations::describe_cluster>},
+    {"GET", "cluster", without_arguments<operations::describe_cluster_with_states>},
     {"GET", "cluster/health", without_arguments<operations::check_cluster_health>},
     {"GET", "cluster/traffic", read_traffic},
     {"GET", "reassignments", without_arguments<operations::list_reassignments>},

@@ -1,5 +1,6 @@
 #include "server/admin/console/api_call.h"
 #include "server/client/links/link_client.h"
+#include "server/client/status/link_judgement.h"
 
 namespace muir::server::console {
 namespace {
@@ -10,15 +11,21 @@ using operations::JsonResult;
 using operations::LinkClient;
 
 JsonResult list_links(ClusterConnection& cluster) {
-  JsonResult links = as_json(LinkClient(cluster).list());
-  if (!links) return links;
+  const auto links = LinkClient(cluster).list();
+  if (!links) return links.error();
   json::object result;
-  result["links"] = std::move(*links);
+  json::array& rows = result["links"].emplace_array();
+  for (const LinkStatus& link : *links) rows.push_back(operations::judged_link_json(link));
   return result;
 }
 
+JsonResult judged(const operations::OperationResult<LinkStatus>& link) {
+  if (!link) return link.error();
+  return operations::judged_link_json(*link);
+}
+
 JsonResult describe_link(ClusterConnection& cluster, const std::string& name) {
-  return as_json(LinkClient(cluster).status(name));
+  return judged(LinkClient(cluster).status(name));
 }
 
 JsonResult report_promotion(ClusterConnection& cluster, const std::string& name) {
@@ -26,11 +33,11 @@ JsonResult report_promotion(ClusterConnection& cluster, const std::string& name)
 }
 
 JsonResult pause_link(ClusterConnection& cluster, const std::string& name) {
-  return as_json(LinkClient(cluster).change({name, "pause", {}}));
+  return judged(LinkClient(cluster).change({name, "pause", {}}));
 }
 
 JsonResult resume_link(ClusterConnection& cluster, const std::string& name) {
-  return as_json(LinkClient(cluster).change({name, "resume", {}}));
+  return judged(LinkClient(cluster).change({name, "resume", {}}));
 }
 
 constexpr ApiRoute kLinkRoutes[] = {

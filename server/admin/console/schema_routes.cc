@@ -29,6 +29,7 @@ JsonResult register_schema(ApiCall& call) {
   for (const char* const name : {"schema", "references"})
     if (const json::value* const given = call.arguments.find(name)) body[name] = *given;
   if (auto valid = call.arguments.finish(); !valid) return valid.error();
+  if (auto named = check_subject_name(RegistryClient(call.cluster), call.name); !named) return named.error();
   JsonResult added =
       RegistryClient(call.cluster).call({"POST", {"subjects", call.name, "versions"}, {}, json::serialize(body)});
   if (!added) return added;

@@ -2,6 +2,7 @@
 
 #include "server/admin/console/api_call.h"
 #include "server/client/admin/tenants.h"
+#include "server/client/status/judging.h"
 
 namespace muir::server::console {
 namespace {
@@ -36,7 +37,12 @@ JsonResult list_tenants(ApiCall& call) {
     if (description && *description)
       tenants.push_back(operations::tenant_json(name, **description));
     else if (!limit)
-      tenants.push_back(json::object{{"name", name}, {"state", state}, {"settings", nullptr}, {"usage", nullptr}});
+      tenants.push_back(
+          json::object{{"name", name},
+                       {"state", state},
+                       {"settings", nullptr},
+                       {"usage", nullptr},
+                       {"status", operations::judge_tenant({.state = state, .may_be_outdated = true}).to_json()}});
   }
   return json::object{{"tenants", std::move(tenants)}, {"has_more", next != states->end()}};
 }
@@ -55,9 +61,20 @@ JsonResult describe_tenant_usage(ApiCall& call) {
   return json::object{{"name", call.name}, {"usage", tenant->at("usage")}};
 }
 
+JsonResult describe_account(ApiCall& call) {
+  auto client = connect_to_tenants(call);
+  if (!client) return client.error();
+  const auto description = client->describe(kOwnTenant);
+  if (!description) return operation_error(description.error());
+  if (!*description) return operations::invalid_argument("Only the user of a tenant has an account. Use tenants/NAME.");
+  return operations::tenant_json(call.settings.tenant, **description);
+}
+
+template <bool kIsOwn>
 JsonResult describe_period(ApiCall& call) {
   ApiArguments& arguments = call.arguments;
-  const operations::UsageSelection selection{arguments.text("from"), arguments.text("to"), arguments.text("tenant")};
+  const operations::UsageSelection selection{arguments.text("from"), arguments.text("to"),
+                                             kIsOwn ? std::nullopt : arguments.text("tenant"), kIsOwn};
   auto client = connect_to_tenants(call);
   if (!client) return client.error();
   auto usage = operations::usage_in_period(*client, selection);
@@ -115,7 +132,9 @@ JsonResult create_tenant(ApiCall& call) {
 JsonResult put_tenant(ApiCall& call) {
   if (call.arguments.text("name").value_or(call.name) != call.name)
     call.arguments.reject("name", "differs from the path");
-  for (const char* const computed : {"problem", "stopped_brokers", "hosts", "usage"}) call.arguments.find(computed);
+  for (const char* const computed :
+       {"problem", "stopped_brokers", "hosts", "usage", "limits", "status", "delete_at_ms"})
+    call.arguments.find(computed);
   TenantClient::Changes changes = read_tenant_changes(call.arguments, true);
   changes.emplace_back(kReplaceTenantKey, "");
   return change_tenant(call, call.name, changes);
@@ -152,7 +171,9 @@ constexpr ApiRoute kTenantRoutes[] = {
     {"PATCH", "tenants/*", patch_tenant},
     {"DELETE", "tenants/*", delete_tenant},
     {"GET", "tenants/*/usage", describe_tenant_usage},
-    {"GET", "usage", describe_period},
+    {"GET", "usage", describe_period<false>},
+    {"GET", "account", describe_account},
+    {"GET", "account/usage", describe_period<true>},
 };
 
 }  // namespace

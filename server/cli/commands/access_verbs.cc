@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "auth/sasl/digest.h"
+#include "server/cli/commands/config_verbs.h"
 #include "server/cli/commands/terminal.h"
 #include "server/client/admin/acls.h"
 #include "server/client/admin/users.h"
@@ -103,6 +104,7 @@ struct UserOptions {
   std::string password_file;
   std::int32_t iterations = operations::kDefaultScramIterations;
   bool keeps_other = false;
+  bool removes_access = false;
 };
 
 JsonResult set_password(ClusterConnection& cluster, const UserOptions& options) {
@@ -130,8 +132,30 @@ void show_set_user(const json::value& result, Report& report) {
 }
 
 void show_deleted_user(const json::value& result, Report& report) {
-  report.add_sentence(fmt::format("Deleted the password of the user {} for {}.", cell_text(result.at("name")),
-                                  cell_text(result.at("mechanisms"))));
+  const std::string name = cell_text(result.at("name"));
+  report.add_sentence(
+      result.at("mechanisms").as_array().empty()
+          ? fmt::format("The user {} has no password.", name)
+          : fmt::format("Deleted the password of the user {} for {}.", name, cell_text(result.at("mechanisms"))));
+  const json::value* const remaining = result.as_object().if_contains("remaining");
+  const json::value* const access = remaining != nullptr ? remaining : result.as_object().if_contains("removed");
+  if (access == nullptr) return;
+  for (const auto& [key, noun, show] :
+       {std::tuple("acls", "ACLs", &show_acls), std::tuple("quotas", "quotas", &show_quotas)}) {
+    const json::array* const list = access->at(key).if_array();
+    if (list != nullptr && list->empty()) continue;
+    if (list == nullptr) {
+      report.add_sentence(fmt::format("Its {} could not be read, and may remain.", noun));
+      continue;
+    }
+    report.add_sentence(
+        remaining == nullptr
+            ? fmt::format("Removed these {}:", noun)
+            : fmt::format(
+                  "A later user of this name gets these {}. To remove them, repeat the command with --remove-access.",
+                  noun));
+    show(*access, report);
+  }
 }
 
 }  // namespace
@@ -184,9 +208,11 @@ void add_user_verbs(Verbs& verbs, const Command& user) {
   set.add("--password-file", options->password_file, "File whose first line is the password").not_empty();
   set.add("--iterations", options->iterations, "How often the password is hashed, from 4096 to 16384").show_default();
   set.add_flag("--keep-other", options->keeps_other, "Let the other mechanism keep its old password");
-  add_with_name({"delete", "Delete the password of a user; its ACLs and quotas stay", "muir user delete alice",
-                 [options](ClusterConnection& cluster) { return delete_user(cluster, options->user); },
-                 show_deleted_user, Verb::Effect::destructive});
+  add_with_name(
+      {"delete", "Delete the password of a user, and show the ACLs and quotas that stay", "muir user delete alice",
+       [options](ClusterConnection& cluster) { return delete_user(cluster, options->user, options->removes_access); },
+       show_deleted_user, Verb::Effect::destructive})
+      .add_flag("--remove-access", options->removes_access, "Also remove its ACLs and quotas");
 }
 
 }  // namespace muir::server

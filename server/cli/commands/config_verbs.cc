@@ -7,6 +7,7 @@
 #include "server/cli/command_line/printable_text.h"
 #include "server/client/admin/configs.h"
 #include "server/client/admin/quotas.h"
+#include "server/client/admin/removal_preview.h"
 #include "server/config/files/config_text.h"
 #include "server/config/keys/key_suggestion.h"
 #include "server/config/keys/key_table.h"
@@ -27,6 +28,7 @@ struct ConfigOptions {
   std::string group;
   std::string client_metrics;
   bool shows_all = false;
+  bool is_confirmed = false;
   std::string accepted;
   std::vector<std::string> words;
 
@@ -55,6 +57,15 @@ void warn_about_misspelled_key(const std::string& key) {
     fmt::print(stderr, "muir: brokers do not know the key {}{}\n", escape_controls(key), suggestion);
 }
 
+JsonResult change_settings(ClusterConnection& cluster, const operations::ConfigResource& resource,
+                           const operations::ConfigChanges& changes, const ConfigOptions& options) {
+  const JsonResult removal = options.is_confirmed ? json::value() : preview_config_change(cluster, resource, changes);
+  if (!removal) return removal;
+  JsonResult result = alter_configs(cluster, resource, changes, options.accepted, !removal->is_null());
+  if (!result || removal->is_null()) return result;
+  return invalid_argument(cell_text(removal->at("text")) + " Add --yes to do it.");
+}
+
 JsonResult set(ClusterConnection& cluster, const ConfigOptions& options) {
   const auto resource = options.resource();
   if (!resource) return resource.error();
@@ -62,7 +73,7 @@ JsonResult set(ClusterConnection& cluster, const ConfigOptions& options) {
   if (!values) return values.error();
   if (resource->type == operations::ConfigResource::Type::broker)
     for (const auto& [key, value] : *values) warn_about_misspelled_key(key);
-  return alter_configs(cluster, *resource, operations::ConfigChanges(values->begin(), values->end()), options.accepted);
+  return change_settings(cluster, *resource, operations::ConfigChanges(values->begin(), values->end()), options);
 }
 
 JsonResult remove_configs(ClusterConnection& cluster, const ConfigOptions& options) {
@@ -73,7 +84,7 @@ JsonResult remove_configs(ClusterConnection& cluster, const ConfigOptions& optio
     if (key.find('=') != std::string::npos) return invalid_argument("Name the keys to delete without values.");
     changes[key] = std::nullopt;
   }
-  return alter_configs(cluster, *resource, changes, options.accepted);
+  return change_settings(cluster, *resource, changes, options);
 }
 
 void show_configs(const json::value& result, Report& report) {
@@ -140,15 +151,15 @@ std::string entity_text(const json::value& entity) {
   return join(parts, " ");
 }
 
-void show_quotas(const json::value& result, Report& report) {
-  report.add_table(result.at("quotas"), {{"ENTITY", "entity", entity_text}, {"QUOTAS", "values"}});
-}
-
 void show_quota_change(const json::value& result, Report& report) {
   show_change(result, entity_text(result.at("entity")), report);
 }
 
 }  // namespace
+
+void show_quotas(const json::value& result, Report& report) {
+  report.add_table(result.at("quotas"), {{"ENTITY", "entity", entity_text}, {"QUOTAS", "values"}});
+}
 
 void add_config_verbs(Verbs& verbs, const Command& config, const Command& own_options) {
   const auto options = std::make_shared<ConfigOptions>();
@@ -178,8 +189,10 @@ void add_config_verbs(Verbs& verbs, const Command& config, const Command& own_op
                          [options](ClusterConnection& cluster) { return remove_configs(cluster, *options); },
                          show_config_change, Verb::Effect::destructive});
   deleting.add("KEY", options->words, "Name of a key").required();
-  for (const Command& command : {setting, deleting})
+  for (const Command& command : {setting, deleting}) {
     command.add("--accept", options->accepted, "coordinator-state: end the compaction of a coordinator's topic");
+    command.add_flag("--yes", options->is_confirmed, "Do it also if it removes records; without this, say how many");
+  }
 }
 
 void add_quota_verbs(Verbs& verbs, const Command& quota) {

@@ -10,4 +10,7 @@ void add_config_verbs(Verbs& verbs, const Command& config, const Command& own_op
 // Adds list, set and delete to `muir quota`.
 void add_quota_verbs(Verbs& verbs, const Command& quota);
 
+// Shows the result of list_quotas().
+void show_quotas(const boost::json::value& result, Report& report);
+
 }  // namespace muir::server

@@ -1,6 +1,5 @@
 #include "server/cli/commands/deletion_verbs.h"
 
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include "server/client/admin/time_argument.h"
@@ -19,7 +18,7 @@ struct DeletionOptions {
   bool is_confirmed = false;
 };
 
-std::string moment_text(const json::value& ms) { return fmt::format("{:%FT%TZ}", fmt::gmtime(ms.as_int64() / 1000)); }
+std::string moment_text(const json::value& ms) { return time_in_utc(ms.as_int64()); }
 
 void show_deletions(const json::value& result, Report& report) {
   report.add_table(result.at("deletions"), {{"TOPIC", "name"},

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "server/cli/target/time_option.h"
+#include "server/client/admin/group_lags.h"
 #include "server/client/admin/groups.h"
 #include "server/config/files/config_text.h"
 #include "wire/base/java_integer.h"
@@ -102,13 +103,25 @@ void show_groups(const json::value& result, Report& report) {
                                          {"COORDINATOR", "coordinator_id"}});
 }
 
+void show_group_lags(const json::value& result, Report& report) {
+  report.add_table(result.at("groups"), {{"GROUP", "group_id"},
+                                         {"TYPE", "type"},
+                                         {"MEMBERS", "member_count"},
+                                         {"LAG", "lag"},
+                                         {"SECONDS", "lag_seconds"},
+                                         {"PROGRESS", "status"}});
+}
+
 void show_group(const json::value& result, Report& report) {
   report.add_fields(result, {{"Group", "group_id"},
                              {"Type", "type"},
                              {"State", "state"},
                              {"Assignor", "assignor"},
                              {"Coordinator", "coordinator_id"},
-                             {"Lag", "lag"}});
+                             {"Lag", "lag"},
+                             {"Lag in seconds", "lag_seconds"},
+                             {"Progress", "status"},
+                             {"Reason", "status", reason_text}});
   if (!result.at("members").as_array().empty()) {
     report.add_table(result.at("members"), {{"MEMBER", "member_id"},
                                             {"INSTANCE", "instance_id"},
@@ -121,7 +134,9 @@ void show_group(const json::value& result, Report& report) {
                                           {"OFFSET", "offset"},
                                           {"END-OFFSET", "end_offset"},
                                           {"LAG", "lag"},
-                                          {"MEMBERS", "member_ids"}});
+                                          {"MEMBERS", "member_ids"},
+                                          {"SECONDS", "lag_seconds"},
+                                          {"PROGRESS", "status"}});
 }
 
 void show_deleted_groups(const json::value& result, Report& report) {
@@ -174,6 +189,9 @@ void add_group_verbs(Verbs& verbs, const Command& group) {
     return command;
   };
   verbs.add(group, {"list", "List the groups of all types", "muir group list", operations::list_groups, show_groups});
+  verbs.add(group,
+            {"lag", "Show the lag of all groups, and whether they keep up", "muir group lag",
+             [](ClusterConnection& cluster) { return list_group_lags(cluster, std::nullopt); }, show_group_lags});
   add_with_id({"describe", "Show the members, offsets and lag of a group", "muir group describe billing",
                [options](ClusterConnection& cluster) { return describe_group(cluster, options->group_id); },
                show_group});

@@ -24,7 +24,8 @@ void show_quorum(const json::value& result, Report& report) {
                                       {"LOG-END-OFFSET", "log_end_offset"},
                                       {"LAST-FETCH-MS", "last_fetch_ms"},
                                       {"LAST-CAUGHT-UP-MS", "last_caught_up_ms"},
-                                      {"ENDPOINTS", "endpoints"}});
+                                      {"ENDPOINTS", "endpoints"},
+                                      {"STATE", "status"}});
   }
 }
 

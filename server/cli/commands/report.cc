@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include "server/cli/commands/terminal.h"
+#include "server/client/status/figure.h"
 
 namespace muir::server {
 namespace {
@@ -50,9 +51,23 @@ std::string bytes_text(const json::value& value) {
   return fmt::format("{:.{}f} {}", size, unit == 0 ? 0 : 1, kUnits[unit]);
 }
 
+std::string reason_text(const json::value& status) {
+  return status.at("reason") == "" ? "-" : cell_text(status.at("reason"));
+}
+
 Report::Cell Report::cell_of(const json::value& object, const Column& column) {
+  using State = operations::Figure::State;
+  const json::value& value = object.at(column.key);
+  if (column.key == "status" && column.format == cell_text) {
+    const bool is_fault = value.at("level") == "error" || value.at("level") == "warning";
+    return {escape_controls(value.at("state").as_string()), is_fault ? kRed : ""};
+  }
+  const State state = operations::state_of_figure(object.as_object(), column.key);
+  std::string text = state == State::unknown ? "unknown" : column.format(value);
+  if (state == State::at_least) text = "at least " + text;
+  if (state == State::old) text += " (outdated)";
   const bool is_alarming = column.is_alarming != nullptr && column.is_alarming(object);
-  return {escape_controls(column.format(object.at(column.key))), is_alarming ? kRed : ""};
+  return {escape_controls(text), is_alarming ? kRed : ""};
 }
 
 void Report::add_sentence(std::string_view sentence) { add_rows({Row{Cell{escape_controls(sentence)}}}); }

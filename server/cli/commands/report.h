@@ -15,7 +15,10 @@ std::string cell_text(const boost::json::value& value);
 // Returns a number of bytes with its unit: "512 B", "1.5 GiB".
 std::string bytes_text(const boost::json::value& value);
 
-// Says how one key of an object is shown.
+// Returns the reason of a judgement.
+std::string reason_text(const boost::json::value& status);
+
+// Says how one key of an object is shown.  A figure is shown with its state, and "status" as the state of a judgement.
 struct Column {
   std::string_view title;
   std::string_view key;

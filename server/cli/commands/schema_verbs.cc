@@ -71,6 +71,7 @@ JsonResult send_schema(ClusterConnection& cluster, const SchemaOptions& options,
 }
 
 JsonResult register_schema(ClusterConnection& cluster, const SchemaOptions& options) {
+  if (const auto named = check_subject_name(RegistryClient(cluster), options.subject); !named) return named.error();
   return send_schema(cluster, options, {"subjects", options.subject, "versions"});
 }
 

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "server/cli/commands/deletion_verbs.h"
+#include "server/cli/commands/report.h"
 #include "server/cli/commands/terminal.h"
 #include "server/cli/target/cluster_target.h"
 #include "server/client/admin/tenant_client.h"
@@ -42,7 +43,7 @@ ClientResult<> add_user(const std::string& name, std::string_view password, Chan
     return wrong_tenant_option(
         "--user needs NAME:PASSWORD, or NAME and the password as a line of the standard input or of --password-file");
   }
-  if (const auto why = flaw_of_user(name); !why.empty())
+  if (const auto why = flaw_of_scram_user(name); !why.empty())
     return wrong_tenant_option(fmt::format("The user '{}' is not set: {}", name, why));
   for (const auth::ScramMechanism mechanism : auth::kScramMechanisms) {
     const InitialScramUser user{
@@ -327,11 +328,17 @@ ClientResult<> TenantCommand::Options::list() const {
   if (!client) return client.error();
   const auto states = client->list();
   if (!states) return states.error();
+  const auto described = client->describe(kTenantsWithProblems);
+  if (!described) return described.error();
+  const ConfigMap problems = described->value_or(ConfigMap());
   json::object result;
   json::array& tenants = result["tenants"].emplace_array();
   for (const auto& [tenant, state] : *states) {
-    if (!prints_json) fmt::print("{}\t{}\n", tenant, state);
+    const auto problem = problems.find(tenant);
+    if (!prints_json)
+      fmt::print("{}\t{}{}\n", tenant, state, problem == problems.end() ? "" : "\t" + escape_controls(problem->second));
     tenants.push_back(json::object{{"name", tenant}, {"state", state}});
+    if (problem != problems.end()) tenants.back().as_object()["problem"] = problem->second;
   }
   if (prints_json) print_tenant_json(result);
   return {};
@@ -352,10 +359,15 @@ ClientResult<> TenantCommand::Options::describe() const {
   if (!client) return client.error();
   const auto keys = client->describe_existing(name);
   if (!keys) return keys.error();
-  if (prints_json)
-    print_tenant_json(operations::tenant_json(name, *keys));
-  else
-    print_keys(*keys);
+  const json::object tenant = operations::tenant_json(name, *keys);
+  if (prints_json) {
+    print_tenant_json(tenant);
+    return {};
+  }
+  print_keys(*keys);
+  const json::value& status = tenant.at("status");
+  if (status.at("level") != "ok")
+    fmt::print(stderr, "muir tenant: {}: {}\n", cell_text(status.at("state")), escape_controls(reason_text(status)));
   return {};
 }
 

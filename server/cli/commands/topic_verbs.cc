@@ -8,7 +8,9 @@
 #include "server/cli/target/time_option.h"
 #include "server/client/admin/cluster.h"
 #include "server/client/admin/hanging_transactions.h"
+#include "server/client/admin/health.h"
 #include "server/client/admin/record_deletion.h"
+#include "server/client/admin/removal_preview.h"
 #include "server/client/admin/topics.h"
 #include "server/client/tiering/tiered_usage.h"
 #include "wire/base/clock.h"
@@ -33,31 +35,19 @@ struct TopicOptions {
   bool has_all_records = false;
 };
 
-bool is_offline(const json::value& partition) { return partition.at("leader").is_null(); }
-
-bool is_under_replicated(const json::value& partition) {
-  return partition.at("isr").as_array().size() < partition.at("replicas").as_array().size();
-}
-
 std::vector<Column> with_replicas(std::vector<Column> columns) {
-  columns.insert(columns.end(), {{"PARTITION", "partition"},
-                                 {"LEADER", "leader", cell_text, is_offline},
-                                 {"REPLICAS", "replicas"},
-                                 {"ISR", "isr", cell_text, is_under_replicated}});
+  columns.insert(columns.end(),
+                 {{"PARTITION", "partition"}, {"LEADER", "leader"}, {"REPLICAS", "replicas"}, {"ISR", "isr"}});
   return columns;
 }
 
-std::string count_text(const json::value& list) { return std::to_string(list.as_array().size()); }
-
 void show_topics(const json::value& result, Report& report) {
-  report.add_table(result.at("topics"),
-                   {{"TOPIC", "name"},
-                    {"PARTITIONS", "partition_count"},
-                    {"REPLICATION-FACTOR", "replication_factor"},
-                    {"UNDER-REPLICATED", "under_replicated_count", cell_text,
-                     [](const json::value& topic) { return topic.at("under_replicated_count").as_int64() > 0; }},
-                    {"OFFLINE", "offline_count", cell_text,
-                     [](const json::value& topic) { return topic.at("offline_count").as_int64() > 0; }}});
+  report.add_table(result.at("topics"), {{"TOPIC", "name"},
+                                         {"PARTITIONS", "partition_count"},
+                                         {"REPLICATION-FACTOR", "replication_factor"},
+                                         {"UNDER-REPLICATED", "under_replicated_count"},
+                                         {"OFFLINE", "offline_count"},
+                                         {"STATE", "status"}});
 }
 
 void show_topic(const json::value& result, Report& report) {
@@ -74,8 +64,10 @@ void show_topic(const json::value& result, Report& report) {
                                 {"Upload lag in seconds", "upload_lag_seconds"}});
   }
   std::vector<Column> columns = with_replicas({});
-  columns.insert(columns.end(),
-                 {{"START-OFFSET", "start_offset"}, {"END-OFFSET", "end_offset"}, {"SIZE", "size_bytes", bytes_text}});
+  columns.insert(columns.end(), {{"START-OFFSET", "start_offset"},
+                                 {"END-OFFSET", "end_offset"},
+                                 {"SIZE", "size_bytes", bytes_text},
+                                 {"STATE", "status"}});
   report.add_table(result.at("partitions"), columns);
 }
 
@@ -126,8 +118,9 @@ JsonResult remove_records(ClusterConnection& cluster, const TopicOptions& option
 void show_deleted_records(const json::value& result, Report& report) {
   report.add_table(result.at("offsets"),
                    {{"PARTITION", "partition"}, {"OLD-START", "old_offset"}, {"NEW-START", "new_offset"}});
-  report.add_sentence(result.at("is_dry_run").as_bool() ? "Nothing was changed. Add --yes to delete the records."
-                                                        : "Deleted the records.");
+  if (!result.at("is_dry_run").as_bool()) return report.add_sentence("Deleted the records.");
+  report.add_sentence(cell_text(result.at("removal").at("text")) +
+                      " Nothing was changed. Add --yes to delete the records.");
 }
 
 void show_aborted(const json::value& result, Report& report) {
@@ -145,33 +138,30 @@ int exit_code_of_abort(const json::value& result) {
 
 JsonResult remove_topics(ClusterConnection& cluster, const TopicOptions& options) {
   if (options.is_confirmed) return delete_topic(cluster, options.topic.name, options.accepted);
-  if (const auto kept = operations::check_keeps_coordinator_state(options.topic.name, options.accepted); !kept)
-    return kept.error();
-  const auto topic = describe_topic(cluster, options.topic.name);
-  if (!topic) return topic.error();
-  return operations::invalid_argument(
-      fmt::format("This would delete the topic {} with all its records: partitions {}, size {}. Add --yes to do it.",
-                  options.topic.name, count_text(topic->at("partitions")), bytes_text(topic->at("size_bytes"))));
+  const auto removal = preview_topic_deletion(cluster, options.topic.name, options.accepted);
+  if (!removal) return removal.error();
+  return operations::invalid_argument(cell_text(removal->at("text")) + " Add --yes to do it.");
 }
 
 void show_cluster(const json::value& result, Report& report) {
   report.add_fields(result, {{"Cluster id", "cluster_id"}});
-  report.add_table(
-      result.at("brokers"),
-      {{"BROKER", "id"},
-       {"HOST", "host"},
-       {"PORT", "port"},
-       {"RACK", "rack"},
-       {"FENCED", "is_fenced", cell_text, [](const json::value& broker) { return broker.at("is_fenced").as_bool(); }}});
+  report.add_table(result.at("brokers"), {{"BROKER", "id"},
+                                          {"HOST", "host"},
+                                          {"PORT", "port"},
+                                          {"RACK", "rack"},
+                                          {"FENCED", "is_fenced"},
+                                          {"STATE", "status"}});
   if (const json::value& quorum = result.at("quorum"); !quorum.is_null()) {
     report.add_fields(
         quorum,
         {{"Quorum leader", "leader_id"}, {"Leader epoch", "leader_epoch"}, {"High watermark", "high_watermark"}});
     for (const auto& [title, key] : {std::pair("VOTER", "voters"), std::pair("OBSERVER", "observers")}) {
       if (quorum.at(key).as_array().empty()) continue;
-      report.add_table(
-          quorum.at(key),
-          {{title, "id"}, {"DIRECTORY-ID", "directory_id"}, {"LOG-END-OFFSET", "log_end_offset"}, {"LAG", "lag"}});
+      report.add_table(quorum.at(key), {{title, "id"},
+                                        {"DIRECTORY-ID", "directory_id"},
+                                        {"LOG-END-OFFSET", "log_end_offset"},
+                                        {"LAG", "lag"},
+                                        {"STATE", "status"}});
     }
   }
   report.add_table(result.at("features"), {{"FEATURE", "name"},
@@ -185,22 +175,21 @@ std::string healthy_text(const json::value& state) {
 }
 
 void show_health(const json::value& result, Report& report) {
-  const bool is_partial = result.at("is_partial").as_bool();
-  report.add_fields(
-      result,
-      {{"Healthy", "state", healthy_text, [](const json::value& health) { return !health.at("is_healthy").as_bool(); }},
-       {"Brokers", "broker_count"},
-       {"Missing brokers", "missing_brokers"},
-       {"Active controller", "has_active_controller"},
-       {"Missing controllers", "missing_controllers"},
-       {is_partial ? "Topics, at least" : "Topics", "topic_count"},
-       {is_partial ? "Partitions, at least" : "Partitions", "partition_count"},
-       {is_partial ? "Offline, at least" : "Offline", "offline_partitions", count_text},
-       {is_partial ? "Under-replicated, at least" : "Under-replicated", "under_replicated_partitions", count_text}});
-  for (const auto& [title, key] :
-       {std::pair("OFFLINE", "offline_partitions"), std::pair("UNDER-REPLICATED", "under_replicated_partitions")}) {
-    if (!result.at(key).as_array().empty()) report.add_table(result.at(key), with_replicas({{title, "topic"}}));
-  }
+  report.add_fields(result, {{"Healthy", "state", healthy_text,
+                              [](const json::value& health) { return !health.at("is_healthy").as_bool(); }},
+                             {"Reason", "status", reason_text},
+                             {"Brokers", "broker_count"},
+                             {"Missing brokers", "missing_brokers"},
+                             {"Active controller", "has_active_controller"},
+                             {"Missing controllers", "missing_controllers"},
+                             {"Topics", "topic_count"},
+                             {"Partitions", "partition_count"},
+                             {"Offline", "offline_count"},
+                             {"Below minimum", "below_minimum_count"},
+                             {"Under-replicated", "under_replicated_count"},
+                             {"Moving", "moving_count"}});
+  if (!result.at("partitions").as_array().empty())
+    report.add_table(result.at("partitions"), with_replicas({{"STATE", "status"}, {"TOPIC", "topic"}}));
   if (const json::value& tenants = result.at("tenant_problems"); !tenants.as_array().empty())
     report.add_table(tenants, {{"TENANT", "tenant"}, {"PROBLEM", "problem"}});
   const json::array& troubles = result.at("troubles").as_array();
@@ -217,15 +206,15 @@ void show_health(const json::value& result, Report& report) {
 }
 
 void show_log_dirs(const json::value& result, Report& report) {
-  report.add_table(result.at("log_dirs"),
-                   {{"BROKER", "broker_id"},
-                    {"PATH", "path"},
-                    {"REPLICAS", "replicas", count_text},
-                    {"SIZE", "size_bytes", bytes_text},
-                    {"USABLE", "usable_bytes", bytes_text},
-                    {"TOTAL", "total_bytes", bytes_text},
-                    {"CORDONED", "is_cordoned"},
-                    {"ERROR", "error", cell_text, [](const json::value& dir) { return !dir.at("error").is_null(); }}});
+  report.add_table(result.at("log_dirs"), {{"BROKER", "broker_id"},
+                                           {"PATH", "path"},
+                                           {"REPLICAS", "replica_count"},
+                                           {"SIZE", "size_bytes", bytes_text},
+                                           {"USABLE", "usable_bytes", bytes_text},
+                                           {"TOTAL", "total_bytes", bytes_text},
+                                           {"CORDONED", "is_cordoned"},
+                                           {"ERROR", "error"},
+                                           {"STATE", "status"}});
 }
 
 }  // namespace
@@ -294,7 +283,7 @@ void add_topic_verbs(Verbs& verbs, const Command& topic) {
 
 void add_cluster_verbs(Verbs& verbs, const Command& cluster) {
   verbs.add(cluster, {"describe", "Show the brokers, the metadata quorum and the features", "muir cluster describe",
-                      operations::describe_cluster, show_cluster});
+                      operations::describe_cluster_with_states, show_cluster});
   verbs.add(cluster,
             {"health", "Show missing brokers, troubles, and partitions with problems; exit with 4 if there are any",
              "muir cluster health", operations::check_cluster_health, show_health});

@@ -10,6 +10,7 @@
 #include "server/cli/links/link_reports.h"
 #include "server/cli/links/link_waits.h"
 #include "server/cli/links/source_options.h"
+#include "server/client/status/link_judgement.h"
 
 namespace muir::server {
 namespace {
@@ -86,10 +87,17 @@ JsonResult run_alteration(LinkClient& client, const LinkArguments& given) {
 }
 
 JsonResult run_status(LinkClient& client, const LinkArguments& given) {
-  if (!given.name.empty())
-    return as_json(given.waits ? wait_for_small_lag(client, given.name) : client.status(given.name));
+  if (!given.name.empty()) {
+    const auto link = given.waits ? wait_for_small_lag(client, given.name) : client.status(given.name);
+    if (!link) return link.error();
+    return operations::judged_link_json(*link);
+  }
   if (given.waits) return invalid_argument("--wait needs the name of a link.");
-  return as_json(client.list());
+  const auto links = client.list();
+  if (!links) return links.error();
+  boost::json::array rows;
+  for (const LinkStatus& link : *links) rows.push_back(operations::judged_link_json(link));
+  return boost::json::value(std::move(rows));
 }
 
 JsonResult run_phase_change(LinkClient& client, const LinkArguments& given) {

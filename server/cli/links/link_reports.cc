@@ -6,6 +6,7 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
+#include "server/client/status/link_judgement.h"
 #include "server/config/files/config_text.h"
 #include "server/config/keys/client_keys.h"
 #include "server/metadata/calls/link_json.h"
@@ -41,6 +42,13 @@ std::string lag_text(const LinkLag& lag) {
   return fmt::format("{} records, {}, {}", lag.records, bytes_text(lag.bytes), time_text(lag.ms));
 }
 
+// `lag` is that of the link, or of one of its topics.
+std::string lag_text(const LinkStatus& link, const LinkLag& lag) {
+  const operations::Figure figure = operations::lag_figure(link, std::max({lag.records, lag.bytes, lag.ms}));
+  if (figure.state() == operations::Figure::State::unknown) return "unknown";
+  return (figure.is_exact() ? "" : "at least ") + lag_text(lag);
+}
+
 std::string remaining_text(const LinkStatus& status) {
   if (!is_copying_in(status.phase) || !status.is_measured) return "-";
   if (status.lag.records == 0) return status.problems.empty() ? "none" : "unknown";
@@ -57,9 +65,8 @@ std::int64_t pause_ms_of(const LinkStatus& status) {
 
 json::object summary_of(const LinkStatus& status) {
   const ClientKeys settings{status.settings};
-  const bool is_exact = status.is_measured && status.problems.empty() && status.phase != LinkPhase::paused;
-  const std::string lag = (is_exact ? "" : "at least ") + lag_text(status.lag);
   return {{"name", status.name},
+          {"status", operations::judge_link(status).to_json()},
           {"phase", (status.is_drill ? "drill" : cell_text(to_link_json(status.phase))) +
                         (status.step.empty() ? "" : ", step " + status.step)},
           {"source", settings.text("source.bootstrap.servers", "-")},
@@ -67,7 +74,7 @@ json::object summary_of(const LinkStatus& status) {
           {"driver", status.driver < 0 ? "none" : fmt::format("broker {}", status.driver)},
           {"copies", fmt::format("topics {}, partitions {}, groups {}, transactional ids {}", status.topic_count,
                                  status.partition_count, status.groups, status.transactions)},
-          {"lag", is_promoted_in(status.phase) && !status.is_drill ? "-" : lag},
+          {"lag", is_promoted_in(status.phase) && !status.is_drill ? "-" : lag_text(status, status.lag)},
           {"rate", bytes_text(status.bytes_per_second) + "/s"},
           {"remaining", remaining_text(status)},
           {"pause", time_text(pause_ms_of(status))},
@@ -84,7 +91,8 @@ void add_list(const std::vector<LinkStatus>& links, Report& report) {
                           {"TENANT", "tenant"},
                           {"LAG", "lag"},
                           {"REMAINING", "remaining"},
-                          {"PROBLEMS", "problems"}});
+                          {"PROBLEMS", "problems"},
+                          {"STATE", "status"}});
 }
 
 void add_settings(ConfigMap settings, Report& report) {
@@ -92,17 +100,19 @@ void add_settings(ConfigMap settings, Report& report) {
   if (!settings.empty()) report.add_sentence("Settings: " + cell_text(to_link_json(settings)));
 }
 
-void add_topics(std::vector<CopyStatus> topics, Report& report) {
+void add_topics(const LinkStatus& link, Report& report) {
+  std::vector<CopyStatus> topics = link.topics;
   if (topics.empty()) return;
   std::ranges::stable_sort(topics, std::greater(),
                            [](const CopyStatus& one) { return std::pair(!one.problem.empty(), one.lag.bytes); });
   const std::size_t count = topics.size();
   topics.resize(std::min(count, kTopicsShownMax));
-  report.add_table(to_link_json(topics),
-                   {{"TOPIC", "topic"},
-                    {"PARTITIONS", "partitions"},
-                    {"LAG", "lag", [](const json::value& lag) { return lag_text(message_of<LinkLag>(lag)); }},
-                    {"PROBLEM", "problem", optional_cell, has_problem}});
+  json::value rows = to_link_json(topics);
+  for (json::value& row : rows.as_array()) row.at("lag") = lag_text(link, message_of<LinkLag>(row.at("lag")));
+  report.add_table(rows, {{"TOPIC", "topic"},
+                          {"PARTITIONS", "partitions"},
+                          {"LAG", "lag"},
+                          {"PROBLEM", "problem", optional_cell, has_problem}});
   if (count > topics.size())
     report.add_sentence(
         fmt::format("These are the {} of {} topics that lag most. --json has all.", topics.size(), count));
@@ -222,14 +232,15 @@ void show_creation(const json::value& result, Report& report) {
 void show_status(const json::value& result, Report& report) {
   if (result.is_array()) return add_list(message_of<std::vector<LinkStatus>>(result), report);
   const auto status = message_of<LinkStatus>(result);
-  std::vector<Column> fields{{"Link", "name"}, {"Phase", "phase"}, {"Source", "source"}, {"Driver", "driver"}};
+  std::vector<Column> fields{
+      {"Link", "name"}, {"State", "status"}, {"Phase", "phase"}, {"Source", "source"}, {"Driver", "driver"}};
   if (status.settings.contains("tenant")) fields.push_back({"Tenant", "tenant"});
   if (!is_promoted_in(status.phase))
     fields.insert(fields.end(), {{"Copies", "copies"}, {"Lag", "lag"}, {"Rate", "rate"}, {"Remaining", "remaining"}});
   if (status.pause_ms >= 0) fields.push_back({"Pause of writes", "pause"});
   report.add_fields(summary_of(status), fields);
   add_settings(status.settings, report);
-  add_topics(status.topics, report);
+  add_topics(status, report);
   if (!status.proxies.empty()) {
     report.add_table(result.at("proxies"), {{"PROXY", "id"},
                                             {"SILENT", "silent_ms", time_cell},

@@ -7,6 +7,7 @@
 
 #include "server/client/admin/configs.h"
 #include "server/client/admin/json_values.h"
+#include "server/client/status/figure.h"
 #include "server/runtime/troubles.h"
 #include "wire/schema/describe_configs_request.h"
 #include "wire/schema/describe_configs_response.h"
@@ -23,6 +24,7 @@ json::object trouble_json(std::int32_t broker_id,
   json::object trouble{{"kind", json_text(entry.value.value_or(""))}, {"broker_id", broker_id}};
   for (const char* const name : {"subject", "message", "effect", "remedy"}) trouble[name] = json_text(field(name));
   trouble["seconds"] = std::strtoll(field("seconds").c_str(), nullptr, 10);
+  if (field("seconds").empty()) Figure::exact_or_unknown(-1, "The broker does not tell it.").add_to(trouble, "seconds");
   trouble["blocks_stop"] = field("blocks_stop") == "true";
   return trouble;
 }
@@ -58,6 +60,7 @@ json::array read_troubles(ClusterConnection& cluster, const ClusterLayout& layou
 
 std::string trouble_text(const json::value& trouble) {
   const std::string_view subject = trouble.at("subject").as_string(), message = trouble.at("message").as_string();
+  if (state_of_figure(trouble.as_object(), "seconds") != Figure::State::exact) return std::string(message);
   return fmt::format("{}{}for {} s: {}", subject, subject.empty() ? "" : ", ", trouble.at("seconds").as_int64(),
                      message);
 }

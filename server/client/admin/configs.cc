@@ -48,16 +48,6 @@ const char* type_name(Type type) {
   return type == Type::client_metrics ? "client-metrics" : "broker";
 }
 
-// Only a broker itself knows and validates its configuration.
-OperationResult<std::string> address_for(ClusterConnection& cluster, const ConfigResource& resource) {
-  if (resource.type != Type::broker || resource.name.empty()) return std::string(kAnyBroker);
-  const auto layout = read_layout(cluster, std::vector<std::string>());
-  if (!layout) return layout.error();
-  for (const auto& [id, address] : layout->brokers)
-    if (std::to_string(id) == resource.name) return address;
-  return refused(ErrorCode::BROKER_NOT_AVAILABLE, "", fmt::format("No running broker has the id {}.", resource.name));
-}
-
 // Returns the only result of a response, unless it is an error.
 template <class Result>
 OperationResult<const Result*> only_resource_result(const std::vector<Result>& results,
@@ -71,8 +61,18 @@ OperationResult<const Result*> only_resource_result(const std::vector<Result>& r
 
 }  // namespace
 
+// Only a broker itself knows and validates its configuration.
+OperationResult<std::string> address_for_configs(ClusterConnection& cluster, const ConfigResource& resource) {
+  if (resource.type != Type::broker || resource.name.empty()) return std::string(kAnyBroker);
+  const auto layout = read_layout(cluster, std::vector<std::string>());
+  if (!layout) return layout.error();
+  for (const auto& [id, address] : layout->brokers)
+    if (std::to_string(id) == resource.name) return address;
+  return refused(ErrorCode::BROKER_NOT_AVAILABLE, "", fmt::format("No running broker has the id {}.", resource.name));
+}
+
 JsonResult describe_configs(ClusterConnection& cluster, const ConfigResource& resource, ConfigScope scope) {
-  const auto address = address_for(cluster, resource);
+  const auto address = address_for_configs(cluster, resource);
   if (!address) return address.error();
   wire::DescribeConfigsRequest request;
   request.resources.push_back({static_cast<std::int8_t>(resource.type), resource.name, std::nullopt});
@@ -96,14 +96,14 @@ JsonResult describe_configs(ClusterConnection& cluster, const ConfigResource& re
 }
 
 JsonResult alter_configs(ClusterConnection& cluster, const ConfigResource& resource, const ConfigChanges& changes,
-                         std::string_view accepted) {
+                         std::string_view accepted, bool is_dry_run) {
   if (changes.empty()) return invalid_argument("Name at least one key to change.");
   const auto policy = changes.find("cleanup.policy");
   if (resource.type == ConfigResource::Type::topic && policy != changes.end() && policy->second != "compact")
     if (const auto checked = check_keeps_coordinator_state(resource.name, accepted); !checked) return checked.error();
-  const auto address = address_for(cluster, resource);
+  const auto address = address_for_configs(cluster, resource);
   if (!address) return address.error();
-  wire::IncrementalAlterConfigsRequest request;
+  wire::IncrementalAlterConfigsRequest request{.validate_only = is_dry_run};
   request.resources.push_back({static_cast<std::int8_t>(resource.type), resource.name});
   json::array set;
   json::array deleted;

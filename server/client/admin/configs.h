@@ -23,6 +23,9 @@ enum class ConfigScope : std::uint8_t {
   all,  // Also those that it inherits, and the defaults.
 };
 
+// Returns the address of the broker that has the configuration.
+OperationResult<std::string> address_for_configs(ClusterConnection& cluster, const ConfigResource& resource);
+
 // {"resource_type", "resource_name", "configs": [{"name", "value", "source", "is_sensitive", "is_read_only"}]}
 // The type is "topic", "broker", "client-metrics" or "group".  The source has Kafka's name, such as
 // "DYNAMIC_TOPIC_CONFIG" or "DEFAULT_CONFIG".  A sensitive value is null.
@@ -31,9 +34,10 @@ JsonResult describe_configs(ClusterConnection& cluster, const ConfigResource& re
 // The new value of each key; nullopt deletes the key, so that it has its default again.
 using ConfigChanges = std::map<std::string, std::optional<std::string>>;
 
-// Makes all changes or none, and keeps the other keys.  Brokers apply them shortly afterwards.
+// Makes all changes or none, and keeps the other keys.  Brokers apply them shortly afterwards.  A dry run only
+// validates them.
 // {"resource_type", "resource_name", "set": [KEY], "deleted": [KEY]}
 JsonResult alter_configs(ClusterConnection& cluster, const ConfigResource& resource, const ConfigChanges& changes,
-                         std::string_view accepted = "");
+                         std::string_view accepted = "", bool is_dry_run = false);
 
 }  // namespace muir::server::operations

@@ -1,11 +1,9 @@
 #include "server/client/admin/group_lags.h"
 
-#include <set>
-
+#include "server/client/admin/group_progress.h"
 #include "server/client/admin/group_state.h"
 #include "server/client/admin/groups.h"
 #include "server/client/admin/json_values.h"
-#include "server/client/admin/partial_sum.h"
 
 namespace muir::server::operations {
 namespace {
@@ -20,8 +18,10 @@ GroupStates read_listed_groups(ClusterConnection& cluster, const ClusterLayout& 
     if (broker == layout.brokers.end()) continue;
     auto& own = batches[broker->first];
     if (own.empty() || own.back().size() == kGroupsPerRequest) own.emplace_back();
-    own.back()[std::string(group.at("group_id").as_string())] = {.coordinator = broker->second,
-                                                                 .type = std::string(group.at("type").as_string())};
+    own.back()[std::string(group.at("group_id").as_string())] = {
+        .coordinator = broker->second,
+        .type = std::string(group.at("type").as_string()),
+        .state = group.at("state").is_string() ? std::string(group.at("state").as_string()) : "Stable"};
   }
   GroupStates groups;
   for (auto& [id, own] : batches) {
@@ -46,17 +46,6 @@ void keep_only_topic(GroupState& group, const std::string& topic) {
     std::erase_if(member.assignment, [&topic](const PartitionKey& key) { return key.first != topic; });
 }
 
-// `group` does not exist if it could not be read.
-void add_lag(const GroupState& group, const LogRanges& logs, json::object& row) {
-  PartialSum lag;
-  for (const auto& [key, position] : group.positions) lag.add(group.lag_of(key, logs));
-  row["member_count"] = json_known(group.exists() ? std::ssize(group.members) : -1);
-  row["lag"] = json_known(lag.value());
-  row["is_partial"] = lag.is_partial() || !group.exists();
-  json::array& names = row["topics"].emplace_array();
-  for (const std::string& name : group.topics()) names.push_back(json_text(name));
-}
-
 }  // namespace
 
 JsonResult list_group_lags(ClusterConnection& cluster, const std::optional<std::string>& topic) {
@@ -68,28 +57,24 @@ JsonResult list_group_lags(ClusterConnection& cluster, const std::optional<std::
   if (!brokers) return brokers.error();
   std::vector<OperationError> errors;
   GroupStates groups = read_listed_groups(cluster, *brokers, rows, errors);
-  std::set<std::string> names;
+  std::vector<GroupState*> all;
   for (auto& [id, group] : groups) {
     if (topic) keep_only_topic(group, *topic);
-    names.merge(group.topics());
+    all.push_back(&group);
   }
-  const auto layout = read_layout(cluster, std::vector(names.begin(), names.end()));
-  if (!layout) return layout.error();
-  std::vector<PartitionKey> keys;
-  for (const auto& [name, described] : layout->topics) {
-    if (const auto found = layout->topic(name); !found) errors.push_back(found.error());
-    for (const auto& [index, partition] : described.partitions) keys.emplace_back(name, index);
-  }
-  const LogRanges logs = LogRanges::read(cluster, *layout, std::move(keys));
+  const auto progress = GroupProgress::read(cluster, all, LagAges::kRoutineSecondsMax);
+  if (!progress) return progress.error();
   add_warnings(warnings, errors);
-  add_warnings(warnings, logs.ends.errors);
-  add_warnings(warnings, logs.starts.errors);
+  add_warnings(warnings, progress->errors());
   json::array kept;
-  for (json::value& row : rows) {
-    GroupState group = std::move(groups[std::string(row.at("group_id").as_string())]);
-    group.add_other_partitions(*layout);
-    add_lag(group, logs, row.as_object());
-    if (!topic || !row.at("topics").as_array().empty()) kept.push_back(std::move(row));
+  for (json::value& listed_row : rows) {
+    json::object& row = listed_row.as_object();
+    const GroupState& group = groups[std::string(row.at("group_id").as_string())];  // Empty if it could not be read.
+    row["member_count"] = json_known(group.exists() ? std::ssize(group.members) : -1);
+    progress->add_figures(group, row);
+    json::array& names = row["topics"].emplace_array();
+    for (const std::string& name : group.topics()) names.push_back(json_text(name));
+    if (!topic || !names.empty()) kept.push_back(std::move(row));
   }
   rows = std::move(kept);
   return listed;

@@ -7,9 +7,9 @@
 
 namespace muir::server::operations {
 
-// Returns the result of list_groups(), where each group also has "member_count", "lag", "is_partial" and "topics":
-// [NAME]. The lag is partial if that of a partition is not known.  The topics are those with an offset or an
-// assignment. With a `topic`, it has only the groups of that topic, and their lag in it.
+// Returns the result of list_groups(), where each group also has "member_count", "lag", "lag_seconds", "is_partial",
+// "status" and "topics": [NAME].  The topics are those with an offset or an assignment.  With a `topic`, it has only
+// the groups of that topic, and their lag in it.
 JsonResult list_group_lags(ClusterConnection& cluster, const std::optional<std::string>& topic);
 
 }  // namespace muir::server::operations

@@ -1,7 +1,5 @@
 #include "server/client/admin/group_state.h"
 
-#include <algorithm>
-
 #include <fmt/format.h>
 
 #include "server/client/connection/cluster_layout.h"
@@ -207,7 +205,7 @@ OperationResult<> read_all_offsets(ClusterConnection& cluster, GroupStates& grou
     } else if (const auto read = read_start_offsets(cluster, id, group); !read) {
       if (read.error().cause == OperationError::Cause::unreachable) return read.error();
       errors.push_back(read.error());
-      group.positions.clear();
+      group.type.clear();  // Its lag is unknown.
     }
   }
   if (request.groups.empty()) return {};
@@ -224,35 +222,12 @@ OperationResult<> read_all_offsets(ClusterConnection& cluster, GroupStates& grou
 
 }  // namespace
 
-LogRanges LogRanges::read(ClusterConnection& cluster, const ClusterLayout& layout,
-                          std::vector<PartitionKey> partitions) {
-  LogRanges logs{.ends = read_offsets(cluster, layout, partitions, kLatestTimestamp)};
-  std::erase_if(partitions,
-                [&logs](const PartitionKey& key) { return logs.ends.of(key) < 0; });  // One time-out is enough.
-  logs.starts = read_offsets(cluster, layout, partitions, kEarliestTimestamp);
-  return logs;
-}
-
 std::set<std::string> GroupState::topics() const {
   std::set<std::string> names;
   for (const auto& [key, position] : positions) names.insert(key.first);
   for (const Member& member : members)
     for (const PartitionKey& key : member.assignment) names.insert(key.first);
   return names;
-}
-
-void GroupState::add_other_partitions(const ClusterLayout& layout) {
-  for (const std::string& name : topics())
-    if (const auto topic = layout.topic(name))
-      for (const auto& [index, partition] : (*topic)->partitions) positions.try_emplace({name, index});
-}
-
-std::int64_t GroupState::lag_of(const PartitionKey& key, const LogRanges& logs) const {
-  const Position position = positions.contains(key) ? positions.at(key) : Position();
-  // A share group without a start offset will usually begin at the end.
-  if (position.lag >= 0 || (is_share_group() && position.offset < 0)) return position.lag;
-  const std::int64_t start = logs.starts.of(key), end = logs.ends.of(key);
-  return start < 0 || end < 0 ? -1 : std::max<std::int64_t>(end - std::max(position.offset, start), 0);
 }
 
 OperationResult<> read_groups(ClusterConnection& cluster, GroupStates& groups, std::vector<OperationError>& errors) {

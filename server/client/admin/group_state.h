@@ -12,13 +12,6 @@
 
 namespace muir::server::operations {
 
-// The first offsets and the high watermarks of partitions.
-struct LogRanges {
-  PartitionOffsets starts, ends;
-
-  static LogRanges read(ClusterConnection& cluster, const ClusterLayout& layout, std::vector<PartitionKey> partitions);
-};
-
 // What the coordinator knows about a group of any type.
 struct GroupState {
   struct Member {
@@ -46,11 +39,8 @@ struct GroupState {
   bool exists() const { return !type.empty(); }
   bool is_share_group() const { return type == "share"; }
 
-  std::set<std::string> topics() const;  // Those with an offset or an assignment.
-  // Adds a position without an offset for each other partition of these topics.
-  void add_other_partitions(const ClusterLayout& layout);
-  // Returns how many offsets of the log follow the position, which are all if it has no offset.  -1 if it is not known.
-  std::int64_t lag_of(const PartitionKey& key, const LogRanges& logs) const;
+  // Returns the topics in which the group has an offset or an assignment.
+  std::set<std::string> topics() const;
 };
 
 // Returns a state with only the coordinator.  Makes one attempt; see ClusterConnection::retry().

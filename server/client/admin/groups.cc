@@ -4,9 +4,10 @@
 
 #include <fmt/format.h>
 
+#include "server/client/admin/cluster_view.h"
+#include "server/client/admin/group_progress.h"
 #include "server/client/admin/group_state.h"
 #include "server/client/admin/json_values.h"
-#include "server/client/admin/partial_sum.h"
 #include "server/client/admin/partition_lists.h"
 #include "server/client/connection/cluster_layout.h"
 #include "server/config/files/config_text.h"
@@ -67,41 +68,23 @@ json::array members_of(const GroupState& group) {
   return sorted_by(std::move(members), {"member_id"});
 }
 
-// Adds "offsets", "lag", "is_partial" and "warnings" to the description of a group.
-OperationResult<> add_offsets(ClusterConnection& cluster, GroupState group, json::object& described) {
-  const std::set<std::string> topics = group.topics();
-  const auto layout = read_layout(cluster, std::vector(topics.begin(), topics.end()));
-  if (!layout) return layout.error();
-  group.add_other_partitions(*layout);
+json::array offsets_of(const GroupState& group, const GroupProgress& progress) {
   std::map<PartitionKey, std::set<std::string>> readers;
-  for (const auto& [key, position] : group.positions) readers[key];
   for (const GroupState::Member& member : group.members)
     for (const PartitionKey& key : member.assignment) readers[key].insert(member.id);
-  std::vector<PartitionKey> keys;
-  keys.reserve(readers.size());
-  for (const auto& [key, ids] : readers) keys.push_back(key);
-  const LogRanges logs = LogRanges::read(cluster, *layout, std::move(keys));
   json::array offsets;
-  PartialSum total_lag;
-  for (const auto& [key, ids] : readers) {
-    const std::int64_t lag = group.lag_of(key, logs);
-    total_lag.add(lag);
+  for (const auto& [key, position] : group.positions) {
     json::array member_ids;
-    for (const std::string& id : ids) member_ids.push_back(json_text(id));
-    offsets.push_back(json::object{{"topic", json_text(key.first)},
-                                   {"partition", key.second},
-                                   {"offset", json_known(group.positions[key].offset)},
-                                   {"end_offset", json_known(logs.ends.of(key))},
-                                   {"lag", json_known(lag)},
-                                   {"member_ids", std::move(member_ids)}});
+    for (const std::string& id : readers[key]) member_ids.push_back(json_text(id));
+    json::object row{{"topic", json_text(key.first)},
+                     {"partition", key.second},
+                     {"offset", json_known(position.offset)},
+                     {"end_offset", json_known(progress.end_of(key))},
+                     {"member_ids", std::move(member_ids)}};
+    progress.add_partition_figures(group, key, row);
+    offsets.push_back(std::move(row));
   }
-  described["lag"] = json_known(total_lag.value());
-  described["is_partial"] = total_lag.is_partial();
-  described["offsets"] = std::move(offsets);
-  json::array& warnings = described["warnings"].emplace_array();
-  add_warnings(warnings, logs.ends.errors);
-  add_warnings(warnings, logs.starts.errors);
-  return {};
+  return offsets;
 }
 
 // Also sets `starts` to the first offsets of the logs.
@@ -210,7 +193,7 @@ JsonResult try_delete(ClusterConnection& cluster, const std::string& group_id) {
 }  // namespace
 
 JsonResult list_groups(ClusterConnection& cluster) {
-  const auto layout = read_layout(cluster, std::vector<std::string>());
+  const auto layout = read_layout(cluster, std::nullopt);
   if (!layout) return layout.error();
   json::array groups;
   std::vector<OperationError> errors;
@@ -222,13 +205,15 @@ JsonResult list_groups(ClusterConnection& cluster) {
     if (!listed) errors.push_back(listed.error());
   }
   if (!errors.empty() && errors.size() == layout->brokers.size()) return errors.front();
+  if (const auto whole = check_coordinators(*layout, "__consumer_offsets", "groups"); !whole)
+    errors.push_back(whole.error());
   json::array warnings;
   add_warnings(warnings, errors);
   return json::object{{"groups", sorted_by(std::move(groups), {"group_id"})}, {"warnings", std::move(warnings)}};
 }
 
 JsonResult describe_group(ClusterConnection& cluster, const std::string& group_id) {
-  const auto group = cluster.retry("the coordinator of " + group_id, [&] { return read_group(cluster, group_id); });
+  auto group = cluster.retry("the coordinator of " + group_id, [&] { return read_group(cluster, group_id); });
   if (!group) return group.error();
   if (!group->exists()) return group_not_found(group_id);
   json::object described{{"group_id", json_text(group_id)},
@@ -237,9 +222,12 @@ JsonResult describe_group(ClusterConnection& cluster, const std::string& group_i
                          {"protocol_type", text_or_null(group->protocol_type)},
                          {"assignor", text_or_null(group->assignor)},
                          {"coordinator_id", group->coordinator_id},
-                         {"lag", nullptr},
                          {"members", members_of(*group)}};
-  if (const auto added = add_offsets(cluster, *group, described); !added) return added.error();
+  const auto progress = GroupProgress::read(cluster, {&*group}, LagAges::kSecondsMax);
+  if (!progress) return progress.error();
+  progress->add_figures(*group, described);
+  described["offsets"] = offsets_of(*group, *progress);
+  add_warnings(described["warnings"].emplace_array(), progress->errors());
   return described;
 }
 

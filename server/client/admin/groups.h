@@ -13,13 +13,13 @@ namespace muir::server::operations {
 // The type is "classic", "consumer", "share" or "streams".  Fails only if no broker responds.
 JsonResult list_groups(ClusterConnection& cluster);
 
-// {"group_id", "type", "state", "protocol_type", "assignor", "coordinator_id", "lag",
+// {"group_id", "type", "state", "protocol_type", "assignor", "coordinator_id", "is_partial", PROGRESS,
 //  "members": [{"member_id", "instance_id", "client_id", "host", "assignment": [{"topic", "partitions": [INDEX]}]}],
-//  "offsets": [{"topic", "partition", "offset", "end_offset", "lag", "member_ids": [ID]}],
+//  "offsets": [{"topic", "partition", "offset", "end_offset", "member_ids": [ID], PROGRESS}],
 //  "warnings"}
-// "offsets" has each partition of the topics with an assignment or an offset: the committed one, or the start offset of
-// a share group.  The group's lag is the sum of the known lags, or null if none is known; see "is_partial".  The
-// assignment in a streams group is what the active tasks read.
+// PROGRESS is "lag", "lag_seconds" and "status".  "offsets" has each partition of the topics with an assignment or an
+// offset: the committed one, or the start offset of a share group.  The assignment in a streams group is what the
+// active tasks read.
 JsonResult describe_group(ClusterConnection& cluster, const std::string& group_id);
 
 // Deletes a group without members, and its offsets.

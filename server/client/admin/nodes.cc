@@ -64,7 +64,8 @@ json::array quorum_members(const std::vector<wire::DescribeQuorumResponse::Repli
                                    {"log_end_offset", json_known(replica.log_end_offset)},
                                    {"last_fetch_ms", json_known(replica.last_fetch_timestamp)},
                                    {"last_caught_up_ms", json_known(replica.last_caught_up_timestamp)},
-                                   {"endpoints", std::move(endpoints)}});
+                                   {"endpoints", std::move(endpoints)},
+                                   {"status", judge_quorum_member(quorum, replica).to_json()}});
   }
   return sorted_by(std::move(members), {"id", "directory_id"});
 }

@@ -14,8 +14,9 @@ enum class NodeKind : std::int8_t { broker = 1, controller = 2 };
 JsonResult list_nodes(ClusterConnection& cluster, NodeKind kind);
 
 // {"leader_id", "leader_epoch", "high_watermark", "voters": [REPLICA], "observers": [REPLICA]}
-// REPLICA is {"id", "directory_id", "log_end_offset", "last_fetch_ms", "last_caught_up_ms", "endpoints": [TEXT]}. Times
-// are milliseconds since 1970.  If the bootstrap server is a controller, the request goes to the active one.
+// REPLICA is {"id", "directory_id", "log_end_offset", "last_fetch_ms", "last_caught_up_ms", "endpoints": [TEXT],
+// "status"}. Times are milliseconds since 1970.  If the bootstrap server is a controller, the request goes to the
+// active one.
 JsonResult describe_replication_of_metadata(ClusterConnection& cluster);
 
 // {"brokers": [{"id", "host", "port", "rack", "error", "apis": [{"key", "name", "min", "max", "usable"}]}]}

@@ -64,6 +64,8 @@ JsonResult list_quotas(ClusterConnection& cluster, const QuotaEntity& filter) {
 
 JsonResult alter_quotas(ClusterConnection& cluster, const QuotaEntity& entity, const QuotaChanges& changes) {
   if (entity.empty()) return invalid_argument("Name a user, a client id or an IP address.");
+  if (entity.contains("ip") && entity.size() > 1)
+    return invalid_argument("A quota for an IP address cannot also have a user or a client id.");
   if (changes.empty()) return invalid_argument("Name at least one key to change.");
   const bool sets = std::ranges::any_of(changes, [](const auto& change) { return change.second.has_value(); });
   for (const auto& [type, name] : entity)

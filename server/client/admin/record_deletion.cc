@@ -8,6 +8,7 @@
 
 #include "server/client/admin/json_values.h"
 #include "server/client/admin/partition_lists.h"
+#include "server/client/admin/removal_preview.h"
 #include "server/client/pages/range_reader.h"
 #include "wire/schema/delete_records_request.h"
 #include "wire/schema/delete_records_response.h"
@@ -77,7 +78,8 @@ OperationResult<> send_deletion(ClusterConnection& cluster, const std::string& a
         return refused(
             one.error_code, "",
             "Records can be deleted only if cleanup.policy includes delete, and not from a system topic. `muir topic "
-            "protected` shows whether a protection forbids it, and `muir topic unprotect` removes one.");
+            "protected` shows whether a protection forbids it, and `muir topic unprotect` removes one. So does Topics, "
+            "Deletions in the console.");
       if (one.error_code != wire::ErrorCode::NONE)
         return refused(one.error_code, fmt::format("deleting records of {}-{}", topic.name, one.partition_index));
     }
@@ -102,6 +104,7 @@ JsonResult delete_records(ClusterConnection& cluster, const RecordDeletion& dele
   }
   std::map<std::int32_t, wire::DeleteRecordsRequest> requests;  // By leader.
   json::array offsets;
+  std::int64_t count = 0;
   for (const PartitionKey& key : *keys) {
     // In a request, -1 would mean all records.
     const auto target = std::max<std::int64_t>({starts.of(key), targets->of(key), 0});
@@ -109,6 +112,7 @@ JsonResult delete_records(ClusterConnection& cluster, const RecordDeletion& dele
                                    {"partition", key.second},
                                    {"old_offset", json_known(starts.of(key))},
                                    {"new_offset", target}});
+    count += target - starts.of(key);
     if (deletion.is_dry_run) continue;
     auto& topics = requests[layout->find(key)->leader].topics;
     if (topics.empty()) topics.push_back({deletion.topic});
@@ -118,8 +122,10 @@ JsonResult delete_records(ClusterConnection& cluster, const RecordDeletion& dele
     request.timeout_ms = cluster.broker_timeout_ms();
     if (const auto sent = send_deletion(cluster, layout->brokers.at(leader), request); !sent) return sent.error();
   }
-  return json::object{
+  json::object result{
       {"name", json_text(deletion.topic)}, {"is_dry_run", deletion.is_dry_run}, {"offsets", std::move(offsets)}};
+  if (deletion.is_dry_run) result["removal"] = preview_record_deletion(cluster, deletion.topic, count);
+  return result;
 }
 
 }  // namespace muir::server::operations

@@ -24,6 +24,7 @@ struct RecordDeletion {
 
 // Advances the start offsets of partitions.  Deletes nothing unless the leaders of all of them respond.
 // {"name", "is_dry_run", "offsets": [{"topic", "partition", "old_offset", "new_offset"}]}
+// A dry run also has "removal": see removal_preview.h.
 JsonResult delete_records(ClusterConnection& cluster, const RecordDeletion& deletion);
 
 }  // namespace muir::server::operations

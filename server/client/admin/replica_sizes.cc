@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "server/client/admin/json_values.h"
-#include "server/client/admin/partial_sum.h"
 #include "wire/schema/describe_log_dirs_request.h"
 #include "wire/schema/describe_log_dirs_response.h"
 
@@ -12,6 +11,13 @@ namespace muir::server::operations {
 std::int64_t ReplicaSizes::of(const PartitionKey& partition, std::int32_t broker_id) const {
   const auto found = bytes.find({partition, broker_id});
   return found == bytes.end() ? -1 : found->second;
+}
+
+Figure ReplicaSizes::of_leaders(const std::string& name, const TopicLayout& topic) const {
+  Figure size;
+  for (const auto& [index, partition] : topic.partitions)
+    size += Figure::exact_or_unknown(of({name, index}, partition.leader), "A leader has not told its size.");
+  return size;
 }
 
 ReplicaSizes read_replica_sizes(ClusterConnection& cluster, const ClusterLayout& layout, SizedReplicas wanted,
@@ -49,10 +55,10 @@ JsonResult list_topic_sizes(ClusterConnection& cluster) {
   json::array topics, warnings;
   const ReplicaSizes sizes = read_replica_sizes(cluster, *layout, SizedReplicas::leaders, warnings);
   for (const auto& [name, topic] : layout->topics) {
-    PartialSum size;
-    for (const auto& [index, partition] : topic.partitions) size.add(sizes.of({name, index}, partition.leader));
-    topics.push_back(json::object{
-        {"name", json_text(name)}, {"size_bytes", json_known(size.value())}, {"is_partial", size.is_partial()}});
+    const Figure size = sizes.of_leaders(name, topic);
+    json::object row{{"name", json_text(name)}, {"is_partial", !size.is_exact()}};
+    size.add_to(row, "size_bytes");
+    topics.push_back(std::move(row));
   }
   return json::object{{"topics", std::move(topics)}, {"warnings", std::move(warnings)}};
 }

@@ -3,11 +3,11 @@
 #include <charconv>
 #include <limits>
 
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 
 #include "server/client/admin/json_values.h"
 #include "server/client/admin/time_argument.h"
+#include "server/client/status/judging.h"
 #include "server/config/files/config_text.h"
 #include "server/config/tenant_resource.h"
 #include "wire/base/java_integer.h"
@@ -55,6 +55,45 @@ json::object used_by_tenant(std::string_view key, const std::string& figures) {
           {"usage", std::move(usage)}};
 }
 
+std::int64_t number_in(const ConfigMap& description, const std::string& key) {
+  const auto found = description.find(key);
+  return found == description.end() ? -1 : parse_number<std::int64_t>(trim(found->second)).value_or(-1);
+}
+
+// Returns the limits that apply to the sums of all brokers, and makes `worst` the most urgent of their judgements.
+json::array limits_of_tenant(const ConfigMap& description, Judgement& worst) {
+  const bool is_outdated = description.contains(std::string(kTenantIsOutdatedKey));
+  json::array limits;
+  for (const std::string name : {"stored.bytes", "remote.bytes", "topics", "partitions"}) {
+    const std::int64_t used = number_in(description, "usage." + name);
+    std::int64_t limit = number_in(description, "max." + name);
+    if (limit < 0 && name == "remote.bytes") limit = number_in(description, "max.stored.bytes");
+    Judgement status =
+        limit < 0 ? Judgement{"not set", Judgement::Level::info} : judge_use(used, limit, name.ends_with(".bytes"));
+    if (used < 0 || is_outdated) status.worsen({"unknown", Judgement::Level::unknown});
+    worst.worsen(status);
+    json::object row{{"key", "max." + name}, {"limit", json_known(limit)}, {"status", status.to_json()}};
+    Figure(used, is_outdated ? Figure::State::old : Figure::State::exact, "The present usage is not known.")
+        .add_to(row, "used");
+    limits.push_back(std::move(row));
+  }
+  return limits;
+}
+
+void add_tenant_status(const ConfigMap& description, json::object& tenant) {
+  const auto text = [&description](std::string_view key) {
+    const auto found = description.find(std::string(key));
+    return found == description.end() ? "" : found->second;
+  };
+  const std::int64_t delete_at_ms = number_in(description, "delete.at.ms");
+  TenantFacts facts{text("state"), delete_at_ms < 0 ? "" : time_in_utc(delete_at_ms), text("problem"),
+                    !text(kTenantIsFullKey).empty(),
+                    !text(kTenantIsOutdatedKey).empty() || text("usage.topics").empty()};
+  tenant["limits"] = limits_of_tenant(description, facts.use);
+  tenant["status"] = judge_tenant(facts).to_json();
+  tenant["delete_at_ms"] = json_known(delete_at_ms);
+}
+
 }  // namespace
 
 json::object tenant_json(std::string_view name, const ConfigMap& description) {
@@ -76,6 +115,7 @@ json::object tenant_json(std::string_view name, const ConfigMap& description) {
   tenant["hosts"] = std::move(hosts);
   tenant["settings"] = std::move(settings);
   tenant["usage"] = std::move(usage);
+  add_tenant_status(description, tenant);
   return tenant;
 }
 
@@ -106,7 +146,8 @@ ClientResult<json::object> usage_in_period(TenantClient& client, const UsageSele
   const std::string tenant = selection.tenant.value_or("");
   if (selection.tenant && (tenant.empty() || tenant.size() > kNameBytesMax))
     return client_error("tenant must be the name of a tenant", wire::ErrorCode::INVALID_REQUEST);
-  auto found = client.describe(fmt::format("{}{}/{}/{}", kUsageInPeriod, *from, *to, tenant));
+  auto found = client.describe(selection.is_own ? fmt::format("{}{}/{}", kOwnUsageInPeriod, *from, *to)
+                                                : fmt::format("{}{}/{}/{}", kUsageInPeriod, *from, *to, tenant));
   if (!found) return found.error();
   if (!*found)
     return client_error("This broker keeps no history of usage. Upgrade it, or ask another one",
@@ -119,10 +160,7 @@ ClientResult<json::object> usage_in_period(TenantClient& client, const UsageSele
     warnings.emplace_back("The history begins later than the period, so earlier usage is missing.");
   if (const std::string& gap = keys["gap"]; !gap.empty()) {
     const auto text_of = [](const std::string& time_ms) {
-      constexpr std::int64_t kSecondsMax = std::int64_t{1} << 36;
-      return fmt::format("{:%FT%TZ}",
-                         fmt::gmtime(std::clamp<std::int64_t>(
-                             parse_java_integer<std::int64_t>(time_ms).value_or(0) / 1000, 0, kSecondsMax)));
+      return time_in_utc(parse_java_integer<std::int64_t>(time_ms).value_or(0));
     };
     warnings.emplace_back(fmt::format(
         "Usage between {} and {} may be missing, or count later. Another cluster has served the tenants then.",

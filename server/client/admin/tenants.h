@@ -10,8 +10,9 @@
 namespace muir::server::operations {
 
 // Returns the description of a tenant as JSON:
-// {"name", "state", "problem", "stopped_brokers": [ID], "hosts": [NAME], "settings": {KEY: TEXT}, "usage": {KEY:
-// NUMBER}} "settings" also has the keys for which is_reported_by_broker() holds.
+// {"name", "state", "status", "problem", "delete_at_ms", "stopped_brokers": [ID], "hosts": [NAME],
+//  "settings": {KEY: TEXT}, "usage": {KEY: NUMBER}, "limits": [{"key", "limit", "used", "status"}]}
+// "settings" also has the keys for which is_reported_by_broker() holds.
 boost::json::object tenant_json(std::string_view name, const ConfigMap& description);
 
 // Returns the same after a change.  If the description cannot be read, it has only "name" and "warnings".
@@ -27,6 +28,7 @@ struct UsageSelection {
   std::optional<std::string> from;  // Default: the beginning of the history.
   std::optional<std::string> to;    // Default: now.
   std::optional<std::string> tenant;
+  bool is_own = false;  // The client is a user of a tenant.
 };
 ClientResult<boost::json::object> usage_in_period(TenantClient& client, const UsageSelection& selection);
 

@@ -1,7 +1,10 @@
 #include "server/client/admin/time_argument.h"
 
+#include <algorithm>
 #include <chrono>
 #include <ctime>
+
+#include <fmt/chrono.h>
 
 #include "wire/base/clock.h"
 #include "wire/base/java_integer.h"
@@ -37,6 +40,19 @@ std::optional<std::int64_t> parse_period(std::string_view text) {
     if (count > 0) return *count * ms;
   }
   return std::nullopt;
+}
+
+std::string period_text(std::int64_t ms) {
+  constexpr std::pair<const char*, std::int64_t> kUnits[] = {
+      {"day", 86'400'000}, {"hour", 3'600'000}, {"minute", 60'000}};
+  for (const auto& [unit, size] : kUnits)
+    if (ms >= size) return fmt::format("{} {}{}", ms / size, unit, ms / size == 1 ? "" : "s");
+  return fmt::format("{} s", ms / 1000);
+}
+
+std::string time_in_utc(std::int64_t time_ms) {
+  constexpr std::int64_t kSecondsMax = std::int64_t{1} << 36;
+  return fmt::format("{:%FT%TZ}", fmt::gmtime(std::clamp<std::int64_t>(time_ms / 1000, 0, kSecondsMax)));
 }
 
 std::string error_about_seconds(std::int64_t time_ms) {

@@ -1,10 +1,10 @@
 #include "server/client/admin/topics.h"
 
 #include <algorithm>
-#include <set>
 
 #include <fmt/format.h>
 
+#include "server/client/admin/cluster_view.h"
 #include "server/client/admin/configs.h"
 #include "server/client/admin/json_values.h"
 #include "server/client/admin/replica_sizes.h"
@@ -35,17 +35,21 @@ std::vector<PartitionKey> keys_of(const std::string& name, const TopicLayout& to
   return keys;
 }
 
-// Removes the leaders that accept no connection from `layout`, so that each of them causes only one wait.
-void remove_silent_leaders(ClusterConnection& cluster, const TopicLayout& topic, ClusterLayout& layout,
-                           json::array& warnings) {
-  std::set<std::int32_t> leaders;
-  for (const auto& [index, partition] : topic.partitions)
-    if (layout.brokers.contains(partition.leader)) leaders.insert(partition.leader);
-  for (const std::int32_t leader : leaders) {
-    const auto reached = cluster.version_of(layout.brokers.at(leader), wire::ApiKey::LIST_OFFSETS);
-    if (reached) continue;
-    add_warnings(warnings, {reached.error()});
-    layout.brokers.erase(leader);
+// Adds "status", which is that of the most urgent partition, and the counts of partitions with faults.
+void add_topic_status(const ClusterView& view, const std::string& name, json::object& row) {
+  Judgement worst{"in sync"};
+  std::int64_t under_replicated = 0, offline = 0;
+  for (const auto& [index, partition] : view.layout.topics.at(name).partitions) {
+    const Judgement status = view.judge({name, index});
+    under_replicated += partition.is_under_replicated() && status.state != kMovingState ? 1 : 0;
+    offline += status.state == kOfflineState ? 1 : 0;
+    if (status.state == kOfflineState) worst = status;
+    worst.worsen(status);
+  }
+  row["status"] = worst.to_json();
+  for (const auto& [key, count] : {std::pair("under_replicated_count", under_replicated), {"offline_count", offline}}) {
+    row[key] = count;
+    view.count_figure(count).add_to(row, key);
   }
 }
 
@@ -93,67 +97,67 @@ json::array await_leaders(ClusterConnection& cluster, const std::string& name, s
 }  // namespace
 
 JsonResult list_topics(ClusterConnection& cluster, bool includes_internal) {
-  const auto layout = read_layout(cluster, std::nullopt);
-  if (!layout) return layout.error();
-  json::array topics;
-  for (const auto& [name, topic] : layout->topics) {
+  const auto view = ClusterView::read(cluster, std::nullopt);
+  if (!view) return view.error();
+  json::array topics, warnings;
+  for (const auto& [name, topic] : view->layout.topics) {
     if (topic.is_internal && !includes_internal) continue;
-    std::int64_t under_replicated = 0;
-    std::int64_t offline = 0;
-    for (const auto& [index, partition] : topic.partitions) {
-      under_replicated += partition.is_under_replicated() ? 1 : 0;
-      offline += partition.is_offline() ? 1 : 0;
-    }
-    topics.push_back(json::object{{"name", json_text(name)},
-                                  {"id", topic.id.to_string()},
-                                  {"is_internal", topic.is_internal},
-                                  {"partition_count", std::ssize(topic.partitions)},
-                                  {"replication_factor", replication_factor_of(topic)},
-                                  {"under_replicated_count", under_replicated},
-                                  {"offline_count", offline}});
+    json::object row{{"name", json_text(name)},
+                     {"id", topic.id.to_string()},
+                     {"is_internal", topic.is_internal},
+                     {"is_system", find_system_topic(name) != nullptr || name == "_schemas"},
+                     {"partition_count", std::ssize(topic.partitions)},
+                     {"replication_factor", replication_factor_of(topic)}};
+    add_topic_status(*view, name, row);
+    topics.push_back(std::move(row));
   }
-  return json::object{{"topics", std::move(topics)}};
+  add_warnings(warnings, view->errors);
+  return json::object{{"topics", std::move(topics)}, {"warnings", std::move(warnings)}};
 }
 
 JsonResult describe_topic(ClusterConnection& cluster, const std::string& name) {
-  auto layout = read_layout(cluster, std::vector{name});
-  if (!layout) return layout.error();
-  const auto found = layout->topic(name);
+  const auto view = ClusterView::read(cluster, std::vector{name});
+  if (!view) return view.error();
+  const auto found = view->layout.topic(name);
   if (!found) return found.error();
   const TopicLayout& topic = **found;
   json::array warnings;
-  remove_silent_leaders(cluster, topic, *layout, warnings);
-  const auto starts = read_offsets(cluster, *layout, keys_of(name, topic), kEarliestTimestamp);
-  const auto ends = read_offsets(cluster, *layout, keys_of(name, topic), kLatestTimestamp);
+  add_warnings(warnings, view->errors);
+  ClusterLayout layout = view->layout;
+  for (const std::int32_t id : view->silent_brokers) layout.brokers.erase(id);  // Each of them causes only one wait.
+  const auto starts = read_offsets(cluster, layout, keys_of(name, topic), kEarliestTimestamp);
+  const auto ends = read_offsets(cluster, layout, keys_of(name, topic), kLatestTimestamp);
   add_warnings(warnings, starts.errors);
   add_warnings(warnings, ends.errors);
-  const auto sizes = read_replica_sizes(cluster, *layout, SizedReplicas::leaders, warnings);
-  json::value configs = read_own_configs(cluster, name, warnings);
+  const auto sizes = read_replica_sizes(cluster, layout, SizedReplicas::leaders, warnings);
   json::array partitions;
-  std::uint64_t total_bytes = 0;
-  bool has_all_sizes = true;
+  Figure offset_count;
   for (const auto& [index, partition] : topic.partitions) {
-    const std::int64_t size_bytes = sizes.of({name, index}, partition.leader);
-    has_all_sizes = has_all_sizes && size_bytes >= 0;
-    total_bytes += static_cast<std::uint64_t>(size_bytes);
+    const std::int64_t start = starts.of({name, index}), end = ends.of({name, index});
+    offset_count += Figure::exact_or_unknown(start < 0 ? -1 : end - start, "A leader has not told its offsets.");
     partitions.push_back(json::object{{"partition", index},
+                                      {"status", view->judge({name, index}).to_json()},
                                       {"leader", json_known(partition.leader)},
                                       {"leader_epoch", json_known(partition.leader_epoch)},
                                       {"replicas", json_numbers(partition.replicas)},
                                       {"isr", json_numbers(partition.isr)},
                                       {"offline_replicas", json_numbers(partition.offline_replicas)},
-                                      {"start_offset", json_known(starts.of({name, index}))},
-                                      {"end_offset", json_known(ends.of({name, index}))},
-                                      {"size_bytes", json_known(size_bytes)}});
+                                      {"start_offset", json_known(start)},
+                                      {"end_offset", json_known(end)},
+                                      {"size_bytes", json_known(sizes.of({name, index}, partition.leader))}});
   }
-  return json::object{{"name", json_text(name)},
-                      {"id", topic.id.to_string()},
-                      {"is_internal", topic.is_internal},
-                      {"replication_factor", replication_factor_of(topic)},
-                      {"size_bytes", json_known(has_all_sizes ? static_cast<std::int64_t>(total_bytes) : -1)},
-                      {"configs", std::move(configs)},
-                      {"partitions", std::move(partitions)},
-                      {"warnings", std::move(warnings)}};
+  json::object described{{"name", json_text(name)},
+                         {"id", topic.id.to_string()},
+                         {"is_internal", topic.is_internal},
+                         {"replication_factor", replication_factor_of(topic)},
+                         {"configs", read_own_configs(cluster, name, warnings)}};
+  add_topic_status(*view, name, described);
+  offset_count.add_to(described, "offset_count");
+  const Figure size = sizes.of_leaders(name, topic);
+  (size.is_exact() ? size : Figure::exact_or_unknown(-1, size.reason())).add_to(described, "size_bytes");
+  described["partitions"] = std::move(partitions);
+  described["warnings"] = std::move(warnings);
+  return described;
 }
 
 JsonResult create_topic(ClusterConnection& cluster, const NewTopic& topic) {

@@ -8,13 +8,13 @@
 
 namespace muir::server::operations {
 
-// {"topics": [{"name", "id", "is_internal", "partition_count", "replication_factor", "under_replicated_count",
-//              "offline_count"}]}
+// {"topics": [{"name", "id", "is_internal", "is_system", "partition_count", "replication_factor", STATE}], "warnings"}
+// STATE is "status", "under_replicated_count" and "offline_count".  Brokers keep their state in a system topic.
 // The replication factor is that of the first partition.
 JsonResult list_topics(ClusterConnection& cluster, bool includes_internal);
 
-// {"name", "id", "is_internal", "replication_factor", "size_bytes", "configs": {KEY: VALUE},
-//  "partitions": [{"partition", "leader", "leader_epoch", "replicas": [ID], "isr": [ID], "offline_replicas": [ID],
+// {"name", "id", "is_internal", "replication_factor", STATE, "offset_count", "size_bytes", "configs": {KEY: VALUE},
+//  "partitions": [{"partition", "status", "leader", "leader_epoch", "replicas": [ID], "isr": [ID], "offline_replicas",
 //                  "start_offset", "end_offset", "size_bytes"}],
 //  "warnings"}
 // Sizes are those of the leaders' logs.  The end offset is the high watermark.  "configs" has the topic's own keys.

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "server/client/admin/cluster_view.h"
 #include "server/client/admin/json_values.h"
 #include "wire/base/clock.h"
 #include "wire/schema/describe_transactions_request.h"
@@ -23,7 +24,11 @@ json::object transaction_of(const wire::DescribeTransactionsResponse::Transactio
   std::int64_t open_ms = -1;
   if (is_open_transaction(one.transaction_state) && one.transaction_start_time_ms >= 0)
     open_ms = std::max<std::int64_t>(system_clock().wall_ms() - one.transaction_start_time_ms, 0);
+  Judgement status{open_ms < 0 ? "ended" : "open", open_ms < 0 ? Judgement::Level::info : Judgement::Level::ok};
+  if (open_ms > one.transaction_timeout_ms)
+    status = {"overdue", Judgement::Level::error, "Consumers with read_committed wait for its end."};
   return {{"transactional_id", json_text(one.transactional_id)},
+          {"status", status.to_json()},
           {"state", json_text(one.transaction_state)},
           {"coordinator_id", broker_id},
           {"producer_id", one.producer_id},
@@ -62,9 +67,11 @@ OperationResult<std::int64_t> add_transactions_of(ClusterConnection& cluster, st
 }  // namespace
 
 JsonResult list_transactions(ClusterConnection& cluster, std::size_t limit, bool only_open) {
-  const auto layout = read_layout(cluster, std::vector<std::string>());
+  const auto layout = read_layout(cluster, std::nullopt);
   if (!layout) return layout.error();
   json::array transactions, warnings;
+  if (const auto whole = check_coordinators(*layout, "__transaction_state", "transactions"); !whole)
+    add_warnings(warnings, {whole.error()});
   std::int64_t count = 0;
   for (const auto& [id, address] : layout->brokers) {
     const auto added = add_transactions_of(cluster, id, address, limit, only_open, transactions);

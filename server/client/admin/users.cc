@@ -6,7 +6,9 @@
 #include <fmt/format.h>
 
 #include "auth/sasl/scram_credential.h"
+#include "server/client/admin/acls.h"
 #include "server/client/admin/json_values.h"
+#include "server/client/admin/quotas.h"
 #include "server/config/files/config_text.h"
 #include "server/config/name_flaws.h"
 #include "wire/schema/alter_user_scram_credentials_request.h"
@@ -96,6 +98,25 @@ std::vector<std::string> expire_tokens(ClusterConnection& cluster, const std::st
   return left;
 }
 
+OperationResult<> remove_access_of_user(ClusterConnection& cluster, const std::string& name) {
+  const JsonResult acls = remove_acls(cluster, {.principal = "User:" + name});
+  if (!acls && acls.error().code != ErrorCode::SECURITY_DISABLED) return acls.error();
+  if (cluster.is_about_tenant()) return {};
+  const JsonResult quotas = list_quotas(cluster, {{"user", name}});
+  if (!quotas) return quotas.error();
+  for (const json::value& quota : quotas->at("quotas").as_array()) {
+    QuotaEntity entity;
+    for (const json::value& part : quota.at("entity").as_array()) {
+      auto& own = entity[std::string(part.at("type").as_string())];
+      if (const json::string* const text = part.at("name").if_string()) own = std::string(*text);
+    }
+    QuotaChanges changes;
+    for (const auto& value : quota.at("values").as_object()) changes[std::string(value.key())];
+    if (const JsonResult removed = alter_quotas(cluster, entity, changes); !removed) return removed.error();
+  }
+  return {};
+}
+
 }  // namespace
 
 JsonResult list_users(ClusterConnection& cluster) {
@@ -123,7 +144,7 @@ JsonResult set_user(ClusterConnection& cluster, const ScramUser& user, std::stri
                     std::int32_t iterations, bool keeps_other) {
   const auto mechanisms = mechanisms_of(user);
   if (!mechanisms) return mechanisms.error();
-  if (const auto why = flaw_of_user(user.name); !why.empty())
+  if (const auto why = flaw_of_scram_user(user.name); !why.empty())
     return invalid_argument(fmt::format("The user '{}' is not set: {}.", user.name, why));
   if (password.empty()) return invalid_argument("The password must not be empty.");
   if (iterations < auth::kScramIterationsMin || iterations > auth::kScramIterationsMax) {
@@ -147,7 +168,18 @@ JsonResult set_user(ClusterConnection& cluster, const ScramUser& user, std::stri
   return json::object{{"name", json_text(user.name)}, {"mechanisms", std::move(*changed)}, {"iterations", iterations}};
 }
 
-JsonResult delete_user(ClusterConnection& cluster, const ScramUser& user) {
+json::object access_of_user(ClusterConnection& cluster, const std::string& name) {
+  json::object access{{"acls", nullptr}, {"quotas", nullptr}};
+  const JsonResult acls = list_acls(cluster, {.principal = "User:" + name});
+  if (acls) access["acls"] = acls->at("acls");
+  if (acls.error().code == ErrorCode::SECURITY_DISABLED) access["acls"].emplace_array();
+  if (const JsonResult quotas = list_quotas(cluster, {{"user", name}})) access["quotas"] = quotas->at("quotas");
+  return access;
+}
+
+JsonResult delete_user(ClusterConnection& cluster, const ScramUser& user, bool removes_access) {
+  if (removes_access && (!user.mechanism.empty() || user.name == "*"))
+    return invalid_argument("ACLs and quotas can only be removed with all passwords of one user.");
   const auto mechanisms = mechanisms_of(user);
   if (!mechanisms) return mechanisms.error();
   UserRequest request;
@@ -162,9 +194,17 @@ JsonResult delete_user(ClusterConnection& cluster, const ScramUser& user) {
                    fmt::format("The user {} has no password any more, but can still authenticate with the delegation "
                                "tokens {}. Only their owner and renewers can expire them. Remove the user's ACLs.",
                                user.name, join(tokens, ", ")));
-  if (deleted->empty())
+  if (deleted->empty() && !removes_access)
     return refused(ErrorCode::RESOURCE_NOT_FOUND, "", fmt::format("The user {} has no such credential.", user.name));
-  return json::object{{"name", json_text(user.name)}, {"mechanisms", std::move(*deleted)}};
+  json::object result{{"name", json_text(user.name)}, {"mechanisms", std::move(*deleted)}};
+  if (user.mechanism.empty()) result[removes_access ? "removed" : "remaining"] = access_of_user(cluster, user.name);
+  if (!removes_access) return result;
+  auto removed = remove_access_of_user(cluster, user.name);
+  if (removed) return result;
+  OperationError error = removed.error();
+  error.message = fmt::format("The user {} has no password any more, but may still have ACLs or quotas: {}", user.name,
+                              error.message);
+  return error;
 }
 
 }  // namespace muir::server::operations

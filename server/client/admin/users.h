@@ -25,8 +25,14 @@ inline constexpr std::int32_t kDefaultScramIterations = 4096;
 JsonResult set_user(ClusterConnection& cluster, const ScramUser& user, std::string_view password,
                     std::int32_t iterations = kDefaultScramIterations, bool keeps_other = false);
 
-// Deletes credentials.  Fails with RESOURCE_NOT_FOUND if the user has none of them.
-// {"name", "mechanisms": [NAME]}
-JsonResult delete_user(ClusterConnection& cluster, const ScramUser& user);
+// Returns what a later user of this name would get.  A list is null if it cannot be read, as the quotas of a tenant by
+// the operator.
+// {"acls": [see acls.h], "quotas": [see quotas.h]}
+boost::json::object access_of_user(ClusterConnection& cluster, const std::string& name);
+
+// Deletes credentials, and with `removes_access` also the user's ACLs and quotas.  Otherwise it fails with
+// RESOURCE_NOT_FOUND if the user has none of the credentials.
+// {"name", "mechanisms": [NAME]}.  Without a mechanism it has access_of_user() as "remaining" or as "removed".
+JsonResult delete_user(ClusterConnection& cluster, const ScramUser& user, bool removes_access = false);
 
 }  // namespace muir::server::operations

@@ -36,6 +36,12 @@ OperationResult<bool> is_any_transaction_denied(ClusterConnection& cluster, cons
   });
 }
 
+// There is no authorizer, or one that keeps its rules elsewhere.
+bool has_no_acls(const OperationError& error) {
+  return error.code == ErrorCode::SECURITY_DISABLED || error.code == ErrorCode::UNSUPPORTED_VERSION ||
+         error.code == ErrorCode::UNKNOWN_SERVER_ERROR;
+}
+
 // If a resource is hidden, then so is a name that no ACL has, or the name or the prefix of some ACL.
 OperationResult<> check_sees_all(ClusterConnection& cluster, auth::ResourceType type, IsAnyDenied is_any_denied,
                                  const OperationError& partial) {
@@ -44,8 +50,8 @@ OperationResult<> check_sees_all(ClusterConnection& cluster, auth::ResourceType 
   if (*is_denied) return partial;
   const auto names = read_names_with_acls(cluster, type);
   if (!names && names.error().code == ErrorCode::CLUSTER_AUTHORIZATION_FAILED) return partial;
-  if (!names && names.error().cause == OperationError::Cause::unreachable) return names.error();
-  if (!names || names->empty()) return {};  // There is no authorizer, or it has no ACLs.
+  if (!names && !has_no_acls(names.error())) return names.error();
+  if (!names || names->empty()) return {};
   is_denied = is_any_denied(cluster, *names);
   if (!is_denied) return is_denied.error();
   if (*is_denied) return partial;

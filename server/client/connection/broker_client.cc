@@ -16,8 +16,7 @@ namespace {
 
 // Adds a hint, because a TLS listener closes a plaintext connection without a reason.
 ClientError describe(const NodeError& error, const Dialer& dialer) {
-  const bool may_need_tls = error.code == NodeErrc::connection_lost || error.code == NodeErrc::timed_out;
-  if (dialer.has_tls() || !may_need_tls) return client_error(error.message);
+  if (dialer.has_tls() || error.code != NodeErrc::connection_lost) return client_error(error.message);
   return client_error(error.message +
                       " (if this listener uses TLS, set security.protocol=SSL or SASL_SSL in a file for "
                       "--command-config; the port of the console or another HTTP port is no Kafka listener)");

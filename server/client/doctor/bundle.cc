@@ -9,6 +9,7 @@
 
 #include "server/client/admin/cluster.h"
 #include "server/client/admin/configs.h"
+#include "server/client/admin/health.h"
 #include "server/client/admin/json_values.h"
 #include "server/client/connection/cluster_layout.h"
 
@@ -47,7 +48,7 @@ operations::OperationResult<> write_bundle(operations::ClusterConnection& cluste
       settings[std::to_string(id)] = settings_for_bundle(cluster, std::to_string(id));
   const boost::json::object bundle{{"doctor", findings},
                                    {"health", part_of_bundle(operations::check_cluster_health(cluster))},
-                                   {"cluster", part_of_bundle(operations::describe_cluster(cluster))},
+                                   {"cluster", part_of_bundle(operations::describe_cluster_with_states(cluster))},
                                    {"log_dirs", part_of_bundle(operations::describe_log_dirs(cluster))},
                                    {"settings", std::move(settings)}};
   const std::string text = boost::json::serialize(bundle) + "\n";

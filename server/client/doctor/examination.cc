@@ -12,8 +12,9 @@
 #include "server/client/admin/cluster.h"
 #include "server/client/admin/configs.h"
 #include "server/client/admin/connections.h"
+#include "server/client/admin/group_lags.h"
+#include "server/client/admin/health.h"
 #include "server/client/admin/json_values.h"
-#include "server/client/admin/liveness.h"
 #include "server/client/admin/tenants.h"
 #include "server/client/admin/whole_view.h"
 #include "server/client/balancer/cluster_state.h"
@@ -21,6 +22,7 @@
 #include "server/client/doctor/rules.h"
 #include "server/client/doctor/shared_tenants.h"
 #include "server/client/links/link_client.h"
+#include "server/client/status/link_judgement.h"
 #include "server/client/tiering/tiered_usage.h"
 #include "server/config/tenant_resource.h"
 #include "server/metadata/calls/kafka_probe.h"
@@ -39,7 +41,7 @@ using operations::OperationResult;
 
 constexpr std::int32_t kDiskPercentMax = 85;  // The rule full-disk names this number.
 constexpr const char* kSeverityNames[] = {"error", "warning", "advice"};
-constexpr const char* kKindNames[] = {"cluster", "broker", "topic", "client", "tenant", "link"};
+constexpr const char* kKindNames[] = {"cluster", "broker", "topic", "client", "tenant", "link", "group"};
 
 // Returns by how many seconds the clock of each broker differs from the median.  Other brokers than Muir's are absent.
 std::map<balancer::BrokerId, std::int64_t> read_clock_errors(ClusterConnection& cluster,
@@ -84,22 +86,22 @@ class Examination {
   }
 
   OperationResult<> add_cluster(ClusterConnection& cluster) {
-    auto layout = operations::read_layout(cluster, std::nullopt);
-    if (!layout) return layout.error();
-    const operations::Liveness liveness = operations::check_liveness(cluster, *layout);
-    errors_.insert(errors_.end(), liveness.errors.begin(), liveness.errors.end());
-    facts_.lacks_active_controller = !liveness.has_active_controller.value_or(true);
-    facts_.missing_controllers.assign(liveness.missing_controllers.begin(), liveness.missing_controllers.end());
-    state_.layout = std::move(*layout);
+    auto health = operations::HealthFacts::read(cluster);
+    if (!health) return health.error();
+    const operations::ClusterView& view = health->view;
+    errors_.insert(errors_.end(), health->errors.begin(), health->errors.end());
+    facts_.lacks_active_controller = health->has_active_controller == false;
+    facts_.missing_controllers.assign(health->missing_controllers.begin(), health->missing_controllers.end());
     const auto whole = operations::check_sees_all_topics(cluster);
-    sees_all_topics_ = whole.has_value();
     if (!whole) errors_.push_back(whole.error());
-    if (!facts_.lacks_active_controller) read_state(cluster);
-    for (const balancer::BrokerId id : liveness.silent_brokers) {
-      state_.layout.brokers.erase(id);
-      state_.missing_brokers.insert(id);
-    }
-    troubles_ = operations::read_troubles(cluster, state_.layout, {}, errors_);
+    is_partial_ = !whole || !view.silent_brokers.empty() || !health->knows_troubles;
+    if (!facts_.lacks_active_controller && view.silent_brokers.empty()) read_state(cluster);
+    state_.layout = view.layout;
+    state_.missing_brokers = health->missing_brokers();
+    for (const balancer::BrokerId id : view.silent_brokers) state_.layout.brokers.erase(id);
+    silent_count_ = facts_.lacks_active_controller ? 0 : std::ssize(view.silent_brokers);
+    troubles_ = std::move(health->troubles);
+    if (view.silent_brokers.empty()) add_groups(cluster);
     add_facts(cluster);
     add_tenants(cluster);
     add_links(cluster);
@@ -115,14 +117,14 @@ class Examination {
     }
     if (has_tenants_) add_shared_trust(cluster);
     for (const auto& [name, topic] : state_.layout.topics)
-      if (auto added = add_topic(cluster, name, topic); !added) return added;
+      if (auto added = add_topic(cluster, view, name); !added) return added;
     add_tiers(cluster);
     return {};
   }
 
   json::value result() const {
     json::array findings;
-    bool is_healthy = sees_all_topics_ && troubles_.empty();
+    bool is_healthy = !is_partial_ && troubles_.empty();
     for (const json::value& trouble : troubles_) {
       findings.push_back(
           json::object{{"rule", trouble.at("kind")},
@@ -172,7 +174,7 @@ class Examination {
     }
     facts_.rack_count = std::ssize(racks);
     facts_.missing_brokers.assign(state_.missing_brokers.begin(), state_.missing_brokers.end());
-    facts_.broker_count = std::ssize(state_.layout.brokers) + std::ssize(state_.missing_brokers);
+    facts_.broker_count = std::ssize(state_.layout.brokers) + std::ssize(state_.missing_brokers) + silent_count_;
     facts_.has_reassignments = !state_.reassignments.empty();
     facts_.has_offsets_topic = state_.layout.topics.contains("__consumer_offsets");
     facts_.has_transactions_topic = state_.layout.topics.contains("__transaction_state");
@@ -211,14 +213,22 @@ class Examination {
     if (first == state_.layout.topics.end() || !first->first.starts_with(link_topic_name(""))) return;
     const auto links = operations::LinkClient(cluster).list();
     if (!links) return errors_.push_back(links.error());
-    for (const LinkStatus& link : *links) {
-      subjects_.push_back({.kind = Subject::Kind::link,
-                           .name = link.name,
-                           .problem = link.problems.empty() ? "" : link.problems.front(),
-                           .is_paused = link.phase == LinkPhase::paused,
-                           .lag_seconds = is_promoted_in(link.phase) ? 0 : link.lag.ms / 1000,
-                           .late_records = link.late_records});
-    }
+    for (const LinkStatus& link : *links)
+      add_judged(Subject::Kind::link, link.name, operations::judge_link(link).to_json());
+  }
+
+  void add_groups(ClusterConnection& cluster) {
+    const auto listed = operations::list_group_lags(cluster, std::nullopt);
+    if (!listed) return errors_.push_back(listed.error());
+    for (const json::value& group : listed->at("groups").as_array())
+      add_judged(Subject::Kind::group, group.at("group_id").as_string(), group.at("status"));
+  }
+
+  void add_judged(Subject::Kind kind, std::string_view name, const json::value& status) {
+    subjects_.push_back({.kind = kind,
+                         .name = std::string(name),
+                         .state = std::string(status.at("state").as_string()),
+                         .problem = std::string(status.at("reason").as_string())});
   }
 
   // A tenant, and a broker of an earlier release, do not get or know the call.
@@ -255,17 +265,21 @@ class Examination {
   }
 
   // Fails if the cluster does not respond, which would otherwise take a timeout for each topic.
-  OperationResult<> add_topic(ClusterConnection& cluster, const std::string& name,
-                              const operations::TopicLayout& layout) {
+  OperationResult<> add_topic(ClusterConnection& cluster, const operations::ClusterView& view,
+                              const std::string& name) {
     auto settings = read_settings(cluster, {ConfigResource::Type::topic, name});
     if (!settings && errors_.back().cause == OperationError::Cause::unreachable) return errors_.back();
     Subject topic{Subject::Kind::topic, name, std::move(settings).value_or(Settings())};
-    for (const auto& [index, partition] : layout.partitions) {
-      if (partition.is_offline()) ++topic.offline_partitions;
+    for (const auto& [index, partition] : view.layout.topics.at(name).partitions) {
+      const auto [state, level, reason] = view.judge({name, index});
+      if (level == operations::Judgement::Level::unknown) is_partial_ = true;
+      if (state == operations::kOfflineState) ++topic.offline_partitions;
+      if (state == operations::kBelowMinimumState) ++topic.partitions_below_minimum;
+      if (state == operations::kUnderReplicatedState) ++topic.under_replicated_partitions;
+      if (state == operations::kMovingState) continue;
       if (state_.reassignments.contains({name, index})) continue;  // Its replicas are the old and the new ones.
       const auto replicas = std::ssize(partition.replicas);
       if (topic.replication_factor == 0 || replicas < topic.replication_factor) topic.replication_factor = replicas;
-      if (!partition.is_offline() && partition.is_under_replicated()) ++topic.under_replicated_partitions;
       if (is_in_one_rack(partition.replicas)) ++topic.single_rack_partitions;
     }
     subjects_.push_back(std::move(topic));
@@ -300,7 +314,8 @@ class Examination {
   bool has_tenants_ = false;  // The broker describes them to this client.
   json::array tiered_topics_;
   json::array troubles_;
-  bool sees_all_topics_ = true;
+  bool is_partial_ = false;
+  std::int64_t silent_count_ = 0;  // Brokers that neither respond nor are known to be down.
   std::vector<Subject> subjects_;
   std::vector<OperationError> errors_;
 };

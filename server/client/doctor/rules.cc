@@ -250,6 +250,10 @@ constexpr Rule kTopicRules[] = {
      [](Of s, In) { return partitions(s.offline_partitions); },
      "These partitions have no leader, so they can be neither read nor written.",
      "Start their brokers. If their disks are lost, see docs/operate/recovery.md."},
+    {"below-min-isr", error,
+     [](Of s, In) { return partitions(s.partitions_below_minimum); },
+     "These partitions have too few replicas in sync, so they accept no writes with acks=all.",
+     "Start their brokers."},
     {"state-not-compacted", error,
      [](Of s, In) { return when_set((s.name == "__consumer_offsets" || s.name == "__transaction_state") &&
                                     s.settings.has("cleanup.policy") && s.settings.text("cleanup.policy") != "compact",
@@ -368,8 +372,8 @@ constexpr Rule kClientRules[] = {
 const Rule kTenantRules[] = {
     {"tenant-problem", error,
      [](Of s, In) { return when(!s.problem.empty(), s.problem); },
-     "The brokers cannot serve the clients of the tenant.",
-     "Restore its encryption key, or correct the setting with muir tenant alter."},
+     "The brokers reject the clients of the tenant, or their records.",
+     "Restore its encryption key, or correct the setting or raise the limit with muir tenant alter."},
     {"shared-trust", error,
      [](Of s, In) { return when(!s.shared_trust.empty(), s.shared_trust); },
      "Nothing tells the clients of these tenants apart. Muir 0.3.0 lets them use both, and later releases reject them.",
@@ -390,17 +394,24 @@ const Rule kTenantRules[] = {
 
 constexpr Rule kLinkRules[] = {
     {"link-problem", error,
-     [](Of s, In) { return when(!s.problem.empty(), s.problem); },
+     [](Of s, In) { return when(s.state == "failing", s.problem); },
      "The link does not copy everything, or cannot be switched.",
      "Look at muir link status NAME."},
     {"late-records", error,
-     [](Of s, In) { return when(s.late_records > 0, fmt::format("records: {}", s.late_records)); },
+     [](Of s, In) { return when(s.state == "source written", s.problem); },
      "The source has records from after the promotion, which this cluster lacks.",
      "Move the remaining clients, and close the source. muir link report NAME has the offsets where the copies ended."},
     {"link-behind", warning,
-     [](Of s, In) { return s.is_paused ? Evidence("paused") : when(s.lag_seconds > 300, fmt::format("lag: {} s", s.lag_seconds)); },
+     [](Of s, In) { return s.state == "paused" ? Evidence(s.state) : when(s.state == "behind", s.problem); },
      "A failover loses what is not copied, and the source may delete records before they are copied.",
      "Resume the link, or raise its max.bytes.per.second and its quota at the source."},
+};
+
+constexpr Rule kGroupRules[] = {
+    {"group-behind", warning,
+     [](Of s, In) { return when(s.state == "behind" || s.state == "not ready", s.problem); },
+     "The group has members, and they are stuck or too slow.",
+     "muir group describe NAME shows the partitions and their consumers."},
 };
 // clang-format on
 
@@ -417,6 +428,7 @@ std::optional<std::int64_t> Settings::number(std::string_view key) const {
 
 std::span<const Rule> rules_for(Subject::Kind kind) {
   if (kind == Subject::Kind::cluster) return kClusterRules;
+  if (kind == Subject::Kind::group) return kGroupRules;
   if (kind == Subject::Kind::broker) return kBrokerRules;
   if (kind == Subject::Kind::topic) return kTopicRules;
   if (kind == Subject::Kind::tenant) return kTenantRules;

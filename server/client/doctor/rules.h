@@ -43,9 +43,9 @@ struct ClusterFacts {
 // Describes the default retention of a broker.  Equal retentions have equal texts.
 std::string retention_of(const Settings& broker);
 
-// The input of a rule.  The members after `settings` describe a broker, a topic, a tenant and a link.
+// The input of a rule.  The members after `settings` describe a broker, a topic, a tenant, a link and a group.
 struct Subject {
-  enum class Kind : std::uint8_t { cluster, broker, topic, client, tenant, link };
+  enum class Kind : std::uint8_t { cluster, broker, topic, client, tenant, link, group };
 
   Kind kind = Kind::cluster;
   std::string name;
@@ -54,17 +54,16 @@ struct Subject {
   std::int64_t clock_error_seconds = 0;  // Against the median of the brokers and this machine.
   std::int64_t replication_factor = 0;   // The lowest of its partitions.
   std::int64_t offline_partitions = 0;
+  std::int64_t partitions_below_minimum = 0;
   std::int64_t under_replicated_partitions = 0;
   std::int64_t single_rack_partitions = 0;  // They have several replicas, all in one rack.
   std::int64_t upload_lag_segments = 0;     // The largest of its partitions.
+  std::string state = {};                   // That of the judgement of a link or a group, whose reason is in `problem`.
   std::string problem = {};
-  std::string shared_trust = {};  // What a tenant shares with which other one.
+  std::string shared_trust = {};  // Names the issuer or CA that a tenant has in common with another one.
   bool is_unlimited = false;
   bool is_open = false;  // It does not enforce ACLs, and no setting says so.
   bool has_unenforced_acls = false;
-  bool is_paused = false;
-  std::int64_t lag_seconds = 0;
-  std::int64_t late_records = 0;
 };
 
 enum class Severity : std::uint8_t {

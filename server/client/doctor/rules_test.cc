@@ -121,7 +121,8 @@ TEST(DoctorRules, FindEachFaultOfABroker) {
 }
 
 TEST(DoctorRules, FindEachFaultOfATopic) {
-  expect_rules(Kind::topic, {{"offline-partitions", {set(&Subject::offline_partitions, 1)}},
+  expect_rules(Kind::topic, {{"below-min-isr", {set(&Subject::partitions_below_minimum, 1)}},
+                             {"offline-partitions", {set(&Subject::offline_partitions, 1)}},
                              {"state-not-compacted", {set(&Subject::name, "__consumer_offsets")}},
                              {"under-replicated", {set(&Subject::under_replicated_partitions, 1)}},
                              {"single-replica", {set(&Subject::replication_factor, 1)}},
@@ -165,10 +166,14 @@ TEST(DoctorRules, FindEachFaultOfATenant) {
 }
 
 TEST(DoctorRules, FindEachFaultOfALink) {
-  expect_rules(Kind::link, {{"link-problem", {set(&Subject::problem, "the source does not respond")}},
-                            {"late-records", {set(&Subject::late_records, 1)}},
-                            {"link-behind", {set(&Subject::is_paused, true)}},
-                            {"link-behind", {set(&Subject::lag_seconds, 301)}}});
+  expect_rules(Kind::link, {{"link-problem", {set(&Subject::state, "failing")}},
+                            {"late-records", {set(&Subject::state, "source written")}},
+                            {"link-behind", {set(&Subject::state, "paused")}},
+                            {"link-behind", {set(&Subject::state, "behind")}}});
+}
+
+TEST(DoctorRules, FindEachFaultOfAGroup) {
+  expect_rules(Kind::group, {{"group-behind", {set(&Subject::state, "behind")}}});
 }
 
 TEST(DoctorRules, AcceptWhatIsRightInItsContext) {

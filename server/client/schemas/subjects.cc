@@ -1,5 +1,6 @@
 #include "server/client/schemas/subjects.h"
 
+#include "server/config/name_flaws.h"
 #include "wire/codec/json_members.h"
 
 namespace muir::server {
@@ -42,6 +43,12 @@ operations::JsonResult list_subjects(const RegistryClient& registry, bool with_d
   json::object result;
   result["subjects"] = std::move(rows);
   return result;
+}
+
+operations::OperationResult<> check_subject_name(const RegistryClient& registry, const std::string& subject) {
+  const std::string_view why = flaw_of_name(subject);
+  if (why.empty() || registry.call({.path = {"subjects", subject, "versions"}})) return {};
+  return operations::invalid_argument("The subject '" + subject + "' is not created: " + std::string(why) + ".");
 }
 
 operations::JsonResult describe_subject(const RegistryClient& registry, const std::string& subject,

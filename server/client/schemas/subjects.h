@@ -13,6 +13,9 @@ operations::JsonResult list_subjects(const RegistryClient& registry, bool with_d
 operations::JsonResult describe_subject(const RegistryClient& registry, const std::string& subject,
                                         const std::string& version);
 
+// Fails for a new subject whose name has a space at an end: it would not be checked against the one without it.
+operations::OperationResult<> check_subject_name(const RegistryClient& registry, const std::string& subject);
+
 // {"subject", "versions": [NUMBER]}.  An empty `version` means all.
 operations::JsonResult delete_versions(const RegistryClient& registry, const std::string& subject,
                                        const std::string& version, bool is_permanent);

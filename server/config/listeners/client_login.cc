@@ -23,7 +23,8 @@ ConfigResult<auth::JaasEntry> read_login_module(const ClientKeys& from, Module m
   if (!entry) return entry.error();
   if (!*entry)
     return invalid_config(
-        "sasl.jaas.config is missing: set it to a login module for sasl.mechanism, which is GSSAPI by default");
+        "sasl.jaas.config is missing: set it to a login module for sasl.mechanism, which is GSSAPI by default. In the "
+        "file of a node, the key is listener.name.LISTENER.MECHANISM.sasl.jaas.config");
   return std::move(**entry);
 }
 
