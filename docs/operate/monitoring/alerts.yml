@@ -139,6 +139,26 @@ groups:
         annotations:
           summary: The lag of the group {{ $labels.consumergroup }} in {{ $labels.topic }} keeps growing.
           description: Its consumers are too slow, or commit nothing in some partitions. muir group describe shows which.
+      - alert: ShareGroupStuck
+        expr: >-
+          max by (job, consumergroup, topic, partition) (muir_consumergroup_share_lag) > 100
+          and max by (job, consumergroup, topic, partition) (changes(muir_consumergroup_share_start_offset[10m])) == 0
+        for: 10m
+        keep_firing_for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: The share group {{ $labels.consumergroup }} does not advance in {{ $labels.topic }}-{{ $labels.partition }}.
+          description: Its consumers have ended or are stuck. Delete the group if it is not used any more.
+      - alert: TenantFull
+        expr: max by (job, tenant) (muir_tenant_full) > 0
+        for: 2m
+        keep_firing_for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: The tenant {{ $labels.tenant }} has reached its limit of bytes.
+          description: Its records are rejected until it deletes some, or gets a higher limit.
       - alert: FrequentRebalances
         expr: >-
           increase(kafka_server_group_coordinator_metrics_group_completed_rebalance_count[10m])

@@ -11,6 +11,7 @@
 #include "server/broker/share/share_services.h"
 #include "server/coordinator/consumer_group/consumer_groups.h"
 #include "server/coordinator/host/group_coordinator.h"
+#include "server/coordinator/host/share_coordinator.h"
 #include "server/coordinator/streams_group/streams_groups.h"
 #include "server/replica/partitions/future_replica.h"
 #include "server/replica/replica_manager.h"
@@ -176,6 +177,30 @@ class GroupSampler {
     co_await walk.over(machine.offsets().stable().groups(), copy_offsets);
   }
 
+  Task<void> add_share_states(StateMachinePartition& hosted, const MetadataImage& image) {
+    if (!hosted.is_active()) co_return;
+    const auto& entries = static_cast<const ShareStateMachine&>(hosted.machine()).entries();
+    const std::string prefix = view_ == nullptr ? "" : view_->tenant.prefix();
+    TurnBudget budget;
+    for (auto at = entries.lower_bound({prefix, Uuid(), 0});
+         at != entries.end() && at->first.group_id.starts_with(prefix);) {
+      const SharePartitionKey key = at->first;
+      const ShareState& state = at->second.stored.state;
+      const TopicImage* const topic = image.topics.find(key.topic_id);
+      if (topic != nullptr && state.start_offset >= 0 && shows_group(key.group_id) &&
+          (view_ == nullptr || view_->shows_topic(topic->name.name)) &&
+          has_room(2, key.group_id.size() + topic->name.name.size())) {
+        sample_.share_partitions.push_back({key.group_id,
+                                            {topic->name.name, key.partition},
+                                            state.start_offset,
+                                            std::max(state.delivery_complete_count, 0)});
+      }
+      if (budget.is_spent(1)) co_await budget.next();
+      if (!hosted.is_active()) break;
+      at = entries.upper_bound(key);
+    }
+  }
+
  private:
   bool shows_group(std::string_view id) const {
     return view_ == nullptr || (!sample_.lacks_groups && view_->shows_group(id));
@@ -220,22 +245,24 @@ class GroupSampler {
   std::size_t bytes_ = 0;
 };
 
-// Takes the ranges that this broker knows.  Returns the other partitions by their leader.
-std::map<NodeId, std::set<TopicAndPartition>> find_unknown_ranges(const MetadataImage& image, BrokerSample& sample) {
+// Takes the ranges that this broker knows.  Returns the other partitions.
+std::vector<TopicAndPartition> find_unknown_ranges(const MetadataImage& image, BrokerSample& sample) {
+  const auto add_topic = [&](const std::string& name) {
+    if (const TopicImage* const topic = image.topics.find(StoredTopicView(name)))
+      sample.ranges[name].partition_count = topic->partitions.size();
+  };
   for (const auto& [group_id, group] : sample.groups)
-    for (const auto& [name, offsets] : group.offsets)
-      if (const TopicImage* const topic = image.topics.find(StoredTopicView(name)))
-        sample.ranges[name].partition_count = topic->partitions.size();
+    for (const auto& [name, offsets] : group.offsets) add_topic(name);
+  for (const SharePartitionSample& share : sample.share_partitions) add_topic(share.partition.first);
   for (const PartitionSample& partition : sample.partitions) {
     const auto ranges = sample.ranges.find(partition.topic);
     if (partition.is_in_sync && ranges != sample.ranges.end())
       ranges->second.known[partition.partition.value] = {partition.log_start.value, partition.high_watermark.value};
   }
-  std::map<NodeId, std::set<TopicAndPartition>> unknown;
+  std::vector<TopicAndPartition> unknown;
   for (const auto& [name, ranges] : sample.ranges) {
     for (const auto& [index, partition] : image.topics.find(StoredTopicView(name))->partitions)
-      if (partition->has_leader() && !ranges.known.contains(index.value))
-        unknown[partition->leader].emplace(name, index.value);
+      if (!ranges.known.contains(index.value)) unknown.emplace_back(name, index.value);
   }
   return unknown;
 }
@@ -264,13 +291,84 @@ Task<ListedOffsets> ask_for_offsets(NodeClient& leader, const std::set<TopicAndP
   co_return offsets;
 }
 
-Task<void> ask_for_ranges(NodeClient& leader, const std::set<TopicAndPartition>& wanted, BrokerSample& sample) {
-  const ListedOffsets starts = co_await ask_for_offsets(leader, wanted, kEarliestOffset);
-  if (starts.empty()) co_return;
-  const ListedOffsets ends = co_await ask_for_offsets(leader, wanted, kLatestOffset);
-  for (const auto& [key, end] : ends)
-    if (const auto start = starts.find(key); start != starts.end())
-      sample.ranges[key.first].known[key.second] = {start->second, end};
+// Reads offsets from the leaders of partitions, for a few seconds in all.  A leader that fails is not asked again.
+class LeaderOffsets {
+ public:
+  LeaderOffsets(const MetricSources& sources, const MetadataImage& image)
+      : services_(sources.services),
+        image_(image),
+        clients_(NodeDialer(*Shard::current(), &services_.pool, sources.broker_security,
+                            {"muir-metrics", kLeaderPatience, kLeaderPatience})),
+        deadline_(services_.clock.now() + kAllLeadersPatience) {}
+
+  // The result lacks the partitions that have failed.
+  Task<ListedOffsets> read(std::vector<TopicAndPartition> partitions, std::int64_t timestamp) {
+    std::map<NodeId, std::set<TopicAndPartition>> by_leader;
+    TurnBudget budget;
+    for (const TopicAndPartition& key : partitions) {
+      if (budget.is_spent(1)) co_await budget.next();
+      const auto* const partition = image_.topics.find(StoredTopicView(key.first))->partition(PartitionId{key.second});
+      if (partition != nullptr && partition->has_leader()) by_leader[partition->leader].insert(key);
+    }
+    ListedOffsets all;
+    for (const auto& [leader, wanted] : by_leader) {
+      ListedOffsets found;
+      if (leader == services_.config.node_id) {
+        for (Shard* const shard : services_.shards) {
+          const auto at_home = [&, &own = wanted] { return read_own(own, timestamp, found); };
+          co_await call(*shard, at_home);
+        }
+      } else if (NodeClient* const client = client_of(leader)) {
+        found = co_await ask_for_offsets(*client, wanted, timestamp);
+        if (found.empty()) failed_.insert(leader);
+      }
+      all.merge(found);
+    }
+    co_return all;
+  }
+
+ private:
+  NodeClient* client_of(NodeId leader) {
+    const BrokerRegistration* const broker = image_.cluster.broker(leader);
+    const NodeEndpoint* const endpoint =
+        broker == nullptr ? nullptr : broker->listener(services_.config.inter_broker_listener_name);
+    if (endpoint == nullptr || failed_.contains(leader) || services_.clock.now() >= deadline_) return nullptr;
+    return &clients_.of(NodeAddress{endpoint->host, endpoint->port});
+  }
+
+  // Reads those that the calling shard has.
+  Task<void> read_own(const std::set<TopicAndPartition>& wanted, std::int64_t timestamp, ListedOffsets& found) const {
+    HostedReplicas& replicas = services_.get<BrokerServices>().replicas;
+    TurnBudget budget;
+    for (const TopicAndPartition& one : wanted) {
+      if (budget.is_spent(1)) co_await budget.next();
+      const PartitionKey key{image_.topics.find(StoredTopicView(one.first))->id, PartitionId{one.second}};
+      if (&replicas.home_of(key) != Shard::current() || services_.clock.now() >= deadline_) continue;
+      const auto partition = replicas.at_home_of(key).get(key);
+      if (!partition) continue;
+      const auto result =
+          co_await (*partition)->reader().offset_for(timestamp, FetchIsolation::high_watermark, std::nullopt, true);
+      if (result) found[one] = *result ? (*result)->offset.value : -1;
+    }
+  }
+
+  const Services& services_;
+  const MetadataImage& image_;
+  NodeClients clients_;
+  const Instant deadline_;
+  std::set<NodeId> failed_;
+};
+
+void add_readers(BrokerSample& sample) {
+  const auto add = [&sample](const std::string& topic, std::int32_t index, std::int64_t offset) {
+    if (const auto* const range = offset < 0 ? nullptr : sample.range_of(topic, index))
+      sample.lag_ages.add_reader({topic, index}, range->first_unread(offset), range->high_watermark);
+  };
+  for (const auto& [group_id, group] : sample.groups)
+    for (const auto& [topic, commits] : group.offsets)
+      for (const auto& [index, offset] : commits) add(topic, index, offset);
+  for (const SharePartitionSample& share : sample.share_partitions)
+    add(share.partition.first, share.partition.second, share.start_offset);
 }
 
 }  // namespace
@@ -312,20 +410,33 @@ Task<void> sample_groups(const MetricSources& sources, MetadataImagePtr image, B
   GroupSampler sampler(sample, view);
   const CoordinatorPartitions::Visit add = [&sampler](StateMachinePartition& hosted) { return sampler.add(hosted); };
   co_await services.get<BrokerServices>().groups.partitions().for_each(add);
-  std::map<NodeId, std::set<TopicAndPartition>> unknown;
+  const CoordinatorPartitions::Visit add_shares = [&](StateMachinePartition& hosted) {
+    return sampler.add_share_states(hosted, *image);
+  };
+  co_await services.get<BrokerServices>().shares.coordinator->partitions().for_each(add_shares);
+  std::vector<TopicAndPartition> unknown;
   const auto find = [&] { unknown = find_unknown_ranges(*image, sample); };
   co_await services.request_pool.run_paid(find);
 
-  const NodeDialer::Settings settings{"muir-metrics", kLeaderPatience, kLeaderPatience};
-  NodeClients leaders(NodeDialer(*Shard::current(), &services.pool, sources.broker_security, settings));
-  const Instant deadline = services.clock.now() + kAllLeadersPatience;
-  for (const auto& [leader, wanted] : unknown) {
-    const BrokerRegistration* const broker = image->cluster.broker(leader);
-    const NodeEndpoint* const endpoint =
-        broker == nullptr ? nullptr : broker->listener(services.config.inter_broker_listener_name);
-    if (endpoint == nullptr || services.clock.now() >= deadline) continue;
-    const NodeAddress address{endpoint->host, endpoint->port};
-    co_await ask_for_ranges(leaders.of(address), wanted, sample);
+  LeaderOffsets leaders(sources, *image);
+  const ListedOffsets starts = co_await leaders.read(unknown, kEarliestOffset);
+  const ListedOffsets ends = co_await leaders.read(unknown, kLatestOffset);
+  const auto begin_ages = [&] {
+    for (const auto& [key, end] : ends)
+      if (const auto start = starts.find(key); start != starts.end())
+        sample.ranges[key.first].known[key.second] = {start->second, end};
+    add_readers(sample);
+    unknown = sample.lag_ages.pending();
+  };
+  co_await services.request_pool.run_paid(begin_ages);
+  const std::int64_t now_ms = services.clock.wall_ms();
+  while (!unknown.empty()) {
+    const ListedOffsets found = co_await leaders.read(unknown, now_ms - 1000 * sample.lag_ages.round_seconds());
+    const auto end_round = [&] {
+      sample.lag_ages.take(found);
+      unknown = sample.lag_ages.pending();
+    };
+    co_await services.request_pool.run_paid(end_round);
   }
 }
 

@@ -51,19 +51,15 @@ void write_offsets(Exposition& out, const BrokerSample& broker) {
 
 using Commits = std::vector<std::pair<std::int32_t, std::int64_t>>;
 
-std::int64_t lag_in(const TopicRanges::Range& range, std::int64_t offset) {
-  return std::max<std::int64_t>(range.high_watermark - std::max(offset, range.log_start), 0);
-}
-
 // Computes the figures of a group in a topic, in a time that depends only on its commits.  Sums are not integers,
 // because clients commit any number.
 class GroupFigures {
  public:
-  using Figure = std::optional<double>;  // Without a value there is no series.
+  using Value = std::optional<double>;  // Without a value there is no series.
 
   explicit GroupFigures(BrokerSample broker) : broker_(std::move(broker)) {
     for (const auto& [topic, ranges] : broker_.ranges)
-      for (const auto& [index, range] : ranges.known) stored_[topic] += static_cast<double>(lag_in(range, 0));
+      for (const auto& [index, range] : ranges.known) stored_[topic] += static_cast<double>(range.lag_at(0));
   }
 
   void add_offsets(Exposition::Family& family) const {
@@ -75,18 +71,51 @@ class GroupFigures {
   void add_lags(Exposition::Family& family) const {
     for_each_topic([&](const Labels& labels, const std::string& topic, const Commits& commits) {
       for (const auto& [index, offset] : commits)
-        if (const auto* const range = offset < 0 ? nullptr : range_of(topic, index))
-          family.add(labels.with("partition", fmt::to_string(index)), lag_in(*range, offset));
+        if (const auto* const range = offset < 0 ? nullptr : broker_.range_of(topic, index))
+          family.add(labels.with("partition", fmt::to_string(index)), range->lag_at(offset));
     });
   }
 
-  struct Sums {
-    Figure offsets, lag, lag_without_commit, unknown_partitions;
+  // The series has the oldest partition with a commit.  It is absent if that may be one whose age is not known.
+  void add_seconds(Exposition::Family& family) const {
+    for_each_topic([&](const Labels& labels, const std::string& topic, const Commits& commits) {
+      double oldest = 0;
+      bool is_whole = !commits.empty();
+      for (const auto& [index, offset] : commits) {
+        const auto* const range = offset < 0 ? nullptr : broker_.range_of(topic, index);
+        const Value seconds = range == nullptr ? Value() : seconds_at({topic, index}, *range, offset);
+        is_whole = is_whole && seconds;
+        oldest = std::max(oldest, seconds.value_or(0));
+      }
+      if (is_whole || oldest > 0) family.add(labels, oldest);
+    });
+  }
+
+  struct ShareValues {
+    Value start_offset, lag, seconds;
   };
 
-  void add_sums(Exposition::Family& family, Figure Sums::* figure) const {
+  void add_shares(Exposition::Family& family, Value ShareValues::* wanted) const {
+    for (const SharePartitionSample& share : broker_.share_partitions) {
+      const auto& [topic, index] = share.partition;
+      ShareValues values{.start_offset = static_cast<double>(share.start_offset)};
+      if (const auto* const range = broker_.range_of(topic, index)) {
+        values.lag = static_cast<double>(std::max<std::int64_t>(range->lag_at(share.start_offset) - share.finished, 0));
+        values.seconds = values.lag == 0 ? 0 : seconds_at(share.partition, *range, share.start_offset);
+      }
+      if (values.*wanted)
+        family.add({{"consumergroup", share.group_id}, {"topic", topic}, {"partition", fmt::to_string(index)}},
+                   *(values.*wanted));
+    }
+  }
+
+  struct Sums {
+    Value offsets, lag, lag_without_commit, unknown_partitions;
+  };
+
+  void add_sums(Exposition::Family& family, Value Sums::* figure) const {
     for_each_topic([&](const Labels& labels, const std::string& topic, const Commits& commits) {
-      if (const Figure value = sums_of(topic, commits).*figure) family.add(labels, *value);
+      if (const Value value = sums_of(topic, commits).*figure) family.add(labels, *value);
     });
   }
 
@@ -98,11 +127,10 @@ class GroupFigures {
         visit(Labels{{"consumergroup", group_id}, {"topic", topic}}, topic, commits);
   }
 
-  const TopicRanges::Range* range_of(const std::string& topic, std::int32_t index) const {
-    const auto ranges = broker_.ranges.find(topic);
-    if (ranges == broker_.ranges.end()) return nullptr;
-    const auto range = ranges->second.known.find(index);
-    return range == ranges->second.known.end() ? nullptr : &range->second;
+  Value seconds_at(const TopicAndPartition& partition, const TopicRanges::Range& range, std::int64_t offset) const {
+    const operations::Figure age = broker_.lag_ages.seconds_of(
+        {broker_.prefix_in_lag_ages + partition.first, partition.second}, range.first_unread(offset));
+    return age.state() == operations::Figure::State::unknown ? Value() : static_cast<double>(age.value());
   }
 
   Sums sums_of(const std::string& topic, const Commits& commits) const {
@@ -112,11 +140,11 @@ class GroupFigures {
     for (const auto& [index, offset] : commits) {
       if (offset < 0) continue;
       sums.offsets = sums.offsets.value_or(0) + static_cast<double>(offset);
-      const auto* const range = range_of(topic, index);
+      const auto* const range = broker_.range_of(topic, index);
       if (range == nullptr) continue;
       ++with_commit;
-      lag += static_cast<double>(lag_in(*range, offset));
-      stored_with_commit += static_cast<double>(lag_in(*range, 0));
+      lag += static_cast<double>(range->lag_at(offset));
+      stored_with_commit += static_cast<double>(range->lag_at(0));
     }
     const auto ranges = broker_.ranges.find(topic);
     if (ranges == broker_.ranges.end()) return sums;
@@ -143,7 +171,7 @@ void write_offset_metrics(Exposition& out, BrokerSample broker, SeriesDetail det
     out.large_gauge(name, help, std::bind_front(add, figures));
   };
   using Sums = GroupFigures::Sums;
-  const auto by_topic = [&](std::string_view name, std::string_view help, GroupFigures::Figure Sums::* figure) {
+  const auto by_topic = [&](std::string_view name, std::string_view help, GroupFigures::Value Sums::* figure) {
     out.large_gauge(name, help, [=](Exposition::Family& family) { figures->add_sums(family, figure); });
   };
   by_partition("kafka_consumergroup_current_offset", "The committed offset of a group.", &GroupFigures::add_offsets);
@@ -155,6 +183,18 @@ void write_offset_metrics(Exposition& out, BrokerSample broker, SeriesDetail det
            "The part of a group's lag in partitions for which it has no offset.", &Sums::lag_without_commit);
   by_topic("muir_consumergroup_unknown_partitions",
            "Partitions that a group's lag lacks, because no leader has responded.", &Sums::unknown_partitions);
+  out.large_gauge("muir_consumergroup_lag_seconds",
+                  "The age of a group's oldest unread record in a topic, rounded down to a step, and at most an hour.",
+                  std::bind_front(&GroupFigures::add_seconds, figures));
+  using Share = GroupFigures::ShareValues;
+  const auto of_shares = [&](std::string_view name, std::string_view help, GroupFigures::Value Share::* value) {
+    by_partition(name, help, [value](const auto& all, Exposition::Family& family) { all->add_shares(family, value); });
+  };
+  of_shares("muir_consumergroup_share_start_offset", "The first offset that a share group has not finished.",
+            &Share::start_offset);
+  of_shares("muir_consumergroup_share_lag", "Stored records that a share group has not finished.", &Share::lag);
+  of_shares("muir_consumergroup_share_lag_seconds", "The age of the oldest of them, in the same steps.",
+            &Share::seconds);
 }
 
 void write_cluster_metrics(const Scrape& scrape) {

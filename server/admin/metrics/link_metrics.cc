@@ -4,6 +4,7 @@
 
 #include "server/broker/links/links.h"
 #include "server/broker/services/broker_services.h"
+#include "server/client/status/link_judgement.h"
 #include "server/metadata/links/link_messages.h"
 
 namespace muir::server {
@@ -22,7 +23,8 @@ void write_driven_links(Exposition& out, const std::vector<LinkStatus>& statuses
   auto& bytes = out.gauge("muir_link_lag_bytes", "Estimated bytes that the source has and the copies lack.");
   auto& records = out.gauge("muir_link_lag_records", "Offsets that the source has and the copies lack.");
   auto& seconds = out.gauge("muir_link_lag_seconds", "Time since the copies last had all records of the source.");
-  auto& measured = out.gauge("muir_link_lag_measured", "1 if the lag covers every partition.");
+  auto& measured =
+      out.gauge("muir_link_lag_measured", "1 if the lag is exact. Otherwise it is a lower bound, or has no series.");
   auto& rate = out.gauge("muir_link_bytes_per_second", "Recent transfer rate.");
   auto& problems = out.gauge("muir_link_problems", "Problems that muir link status names.");
   auto& proxies = out.gauge("muir_link_proxies", "Registered proxies.");
@@ -35,10 +37,14 @@ void write_driven_links(Exposition& out, const std::vector<LinkStatus>& statuses
     proxies.add(labels, status.proxies.size());
     if (is_promoted_in(status.phase) && !status.is_drill) continue;
     silent.add(labels, std::ranges::count_if(status.proxies, is_silent_proxy));
-    bytes.add(labels, status.lag.bytes);
-    records.add(labels, status.lag.records);
-    seconds.add(labels, static_cast<double>(status.lag.ms) / 1000);
-    measured.add(labels, status.is_measured);
+    const auto add_lag = [&](Exposition::Family& family, std::int64_t value, double unit) {
+      if (operations::lag_figure(status, value).state() != operations::Figure::State::unknown)
+        family.add(labels, static_cast<double>(value) / unit);
+    };
+    add_lag(bytes, status.lag.bytes, 1);
+    add_lag(records, status.lag.records, 1);
+    add_lag(seconds, status.lag.ms, 1000);
+    measured.add(labels, operations::lag_figure(status, 0).is_exact());
     rate.add(labels, status.bytes_per_second);
   }
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -11,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "server/client/status/lag_ages.h"
 #include "server/kraft/quorum/quorum_description.h"
 #include "server/metadata/image/metadata_image.h"
 #include "server/runtime/metrics/shard_metrics.h"
@@ -63,17 +65,37 @@ struct GroupSample {
   std::map<std::string, std::vector<std::pair<std::int32_t, std::int64_t>>> offsets;
 };
 
-// What consumers can read of the partitions of a topic.
+// The first offsets and the high watermarks of the partitions of a topic.
 struct TopicRanges {
   struct Range {
     std::int64_t log_start = 0;
     std::int64_t high_watermark = 0;
+
+    std::int64_t first_unread(std::int64_t offset) const { return std::max(offset, log_start); }
+    std::int64_t lag_at(std::int64_t offset) const {
+      return std::max<std::int64_t>(high_watermark - first_unread(offset), 0);
+    }
   };
   std::size_t partition_count = 0;
   std::map<std::int32_t, Range> known;  // Lacks the partitions whose leader did not respond.
 };
 
+struct SharePartitionSample {
+  std::string group_id;
+  TopicAndPartition partition;
+  std::int64_t start_offset = 0;
+  std::int64_t finished = 0;  // Records after the start offset that need no delivery.
+};
+
 struct BrokerSample {
+  // Returns null if it is not known.
+  const TopicRanges::Range* range_of(const std::string& topic, std::int32_t index) const {
+    const auto of_topic = ranges.find(topic);
+    if (of_topic == ranges.end()) return nullptr;
+    const auto range = of_topic->second.known.find(index);
+    return range == of_topic->second.known.end() ? nullptr : &range->second;
+  }
+
   struct Dir {
     std::string path;
     bool is_online = false;
@@ -85,8 +107,11 @@ struct BrokerSample {
   std::size_t share_sessions = 0;
   std::size_t share_session_partitions = 0;
   std::map<std::string, GroupSample> groups;               // That this broker coordinates.
-  std::map<std::string, TopicRanges, std::less<>> ranges;  // Of the existing topics of these groups.
-  bool lacks_groups = false;                               // A tenant's scrape has reached its limit.
+  std::map<std::string, TopicRanges, std::less<>> ranges;  // For the topics of the groups, by name.
+  std::vector<SharePartitionSample> share_partitions;      // Whose state this broker stores.
+  operations::LagAges lag_ages;
+  std::string prefix_in_lag_ages;  // That of the tenant, if the other members have the names that its clients use.
+  bool lacks_groups = false;       // A tenant's scrape has reached its limit.
 };
 
 // The state of the coordinators of a broker.

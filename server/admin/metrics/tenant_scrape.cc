@@ -56,7 +56,14 @@ Task<void> sample_view(const MetricSources& sources, const TenantView& view, boo
 
 BrokerSample with_client_names(const Tenant& tenant, BrokerSample stored) {
   const auto name = [&tenant](std::string_view text) { return std::string(tenant.to_client(text)); };
-  BrokerSample result{.partitions = std::move(stored.partitions)};
+  BrokerSample result{.partitions = std::move(stored.partitions),
+                      .share_partitions = std::move(stored.share_partitions),
+                      .lag_ages = std::move(stored.lag_ages),
+                      .prefix_in_lag_ages = tenant.prefix()};
+  for (SharePartitionSample& share : result.share_partitions) {
+    share.group_id = name(share.group_id);
+    share.partition.first = name(share.partition.first);
+  }
   for (auto& [topic, ranges] : stored.ranges) result.ranges[name(topic)] = std::move(ranges);
   for (PartitionSample& partition : result.partitions) partition.topic = name(partition.topic);
   for (auto& [id, group] : stored.groups) {
