@@ -1,7 +1,7 @@
 // SCRAM users, and ACLs with the explanation of a decision.
-import { get, send } from "./api.js";
+import { get, send, session } from "./api.js";
 import { badge, card, code, el, errorBox, heading, muted, replace, stack, table } from "./dom.js";
-import { action, input, select, valuesOf } from "./forms.js";
+import { action, checkbox, input, select, valuesOf } from "./forms.js";
 
 const RESOURCE_TYPES = ["TOPIC", "GROUP", "CLUSTER", "TRANSACTIONAL_ID", "DELEGATION_TOKEN", "USER"];
 const OPERATIONS = [
@@ -9,42 +9,84 @@ const OPERATIONS = [
   "IDEMPOTENT_WRITE", "CREATE_TOKENS", "DESCRIBE_TOKENS", "TWO_PHASE_COMMIT",
 ];
 
-function setUserAction(view) {
-  return action("Set password", {
-    title: "Create a user, or change its password",
+const passwordField = () => input("Password", "password", { required: true, type: "password", autocomplete: "new-password" });
+const aclText = (acl) =>
+  `${acl.permission} ${acl.operation} for ${acl.principal} from host ${acl.host} on ${acl.pattern_type} ${acl.resource_type} ${acl.resource_name}`;
+const quotaText = ({ entity, values }) =>
+  `${Object.entries(values).map((pair) => pair.join("=")).join(", ")} for ${entity.map(({ type, name }) => `${type} ${name ?? "<default>"}`).join(" and ")}`;
+
+// In these functions, `path` leads to the users of the cluster, or to those of a tenant.
+export function createUserAction(view, path) {
+  return action("Create user", {
     isPrimary: true,
-    fields: () => [
-      input("User", "name", { required: true }),
-      input("Password", "password", { required: true, type: "password", autocomplete: "new-password" }),
-      select("Mechanism", "mechanism", [["", "Both"], "SCRAM-SHA-256", "SCRAM-SHA-512"]),
-    ],
+    fields: () => [input("User", "name", { required: true }), passwordField(), select("Mechanism", "mechanism", [["", "Both"], "SCRAM-SHA-256", "SCRAM-SHA-512"])],
     submit: async ({ name, ...body }) => {
-      await send("PUT", ["users", name], body);
+      if ((await get(view, path)).users.some((user) => user.name === name)) throw new Error(`The user ${name} exists.`);
+      await send("PUT", [...path, name], body);
       view.open();
+      return `Created the user ${name}.`;
+    },
+  });
+}
+
+function setPasswordAction(path, { name, credentials }) {
+  return action("Set password", {
+    title: `Set the password of ${name}`,
+    fields: () => [muted("The old password ends in every mechanism."), passwordField()],
+    submit: async ({ password }) => {
+      await send("PUT", [...path, name], { password, mechanism: credentials.length === 1 ? credentials[0].mechanism : undefined });
       return `Set the password of ${name}.`;
     },
   });
 }
 
-function removeAction(view, what, path, body) {
+function accessList(noun, rows, textOf) {
+  if (rows === null) return el("p", {}, `Its ${noun} cannot be read here, and may stay.`);
+  return rows.length > 0 &&
+    [el("p", {}, `A later user of this name would get these ${noun}:`), el("ul", { class: "preview" }, rows.map((row) => el("li", {}, textOf(row))))];
+}
+
+function deleteUserAction(view, path, { name }) {
   return action("Delete", {
-    title: `Delete ${what}?`,
+    title: `Delete the user ${name}?`,
     isDangerous: true,
-    submit: async () => {
-      await send("DELETE", path, body);
+    introduction: async () => {
+      const { remaining: { acls, quotas } } = await send("DELETE", [...path, name], { is_dry_run: true });
+      return [el("p", {}, "Its connections are closed."), accessList("ACLs", acls, aclText), accessList("quotas", quotas, quotaText),
+        (acls?.length > 0 || quotas?.length > 0) && checkbox("Remove the listed ones too", "removes")];
+    },
+    submit: async ({ removes }) => {
+      await send("DELETE", [...path, name], { remove_access: Boolean(removes) });
       view.open();
-      return `Deleted ${what}.`;
+      return `Deleted the user ${name}.`;
     },
   });
 }
 
-export async function usersScreen(view) {
-  const { users } = await get(view, ["users"]);
-  return [heading("Users", setUserAction(view)), card(null, table([
+export async function userTable(view, path) {
+  const { users } = await get(view, path);
+  return table([
     { title: "User", value: (user) => user.name },
     { title: "Credentials", value: (user) => user.credentials.map(({ mechanism, iterations }) => `${mechanism} (${iterations} iterations)`).join(", ") },
-    { title: "Actions", format: (_, user) => removeAction(view, `the user ${user.name}`, ["users", user.name]), class: "narrow" },
-  ], users, { filter: "Filter users", empty: "The cluster has no SCRAM users." }))];
+    { title: "Actions", format: (_, user) => [setPasswordAction(path, user), " ", deleteUserAction(view, path, user)], class: "narrow" },
+  ], users, { filter: "Filter users", empty: "There are no SCRAM users." });
+}
+
+export async function usersScreen(view) {
+  return [heading("Users", createUserAction(view, ["users"])), card(null, await userTable(view, ["users"]))];
+}
+
+function deleteAclAction(view, acl) {
+  return action("Delete", {
+    title: "Delete this ACL?",
+    isDangerous: true,
+    fields: () => el("p", {}, aclText(acl)),
+    submit: async () => {
+      await send("DELETE", ["acls"], acl);
+      view.open();
+      return "Deleted the ACL.";
+    },
+  });
 }
 
 function addAclAction(view) {
@@ -101,10 +143,11 @@ export async function aclsScreen(view) {
     ({ acls } = await get(view, ["acls"]));
   } catch (error) {
     if (error.code !== "SECURITY_DISABLED") throw error;
-    const text = "The cluster has no authorizer, so every client may do everything. Set authorizer.class.name to use ACLs.";
+    const text = session.tenant
+      ? "Every user of this cluster may do everything. To use ACLs, ask its operator to name its administrators in super.users."
+      : "The cluster has no authorizer, so every client may do everything. Set authorizer.class.name to use ACLs.";
     return [heading("ACLs"), card(null, el("p", { class: "empty" }, text))];
   }
-  const describe = (acl) => `the ACL ${acl.permission} ${acl.operation} for ${acl.principal} on ${acl.resource_name}`;
   return [heading("ACLs", addAclAction(view)), explainCard(view), card(null, table([
     { title: "Principal", value: (acl) => acl.principal },
     { title: "Permission", value: (acl) => acl.permission, format: (name) => badge(name, name === "ALLOW" ? "good" : "bad") },
@@ -113,6 +156,6 @@ export async function aclsScreen(view) {
     { title: "Name", value: (acl) => acl.resource_name, format: code },
     { title: "Pattern", value: (acl) => acl.pattern_type, class: "narrow" },
     { title: "Host", value: (acl) => acl.host },
-    { title: "Actions", format: (_, acl) => removeAction(view, describe(acl), ["acls"], acl), class: "narrow" },
+    { title: "Actions", format: (_, acl) => deleteAclAction(view, acl), class: "narrow" },
   ], acls, { filter: "Filter ACLs", empty: "The cluster has no ACLs." }))];
 }

@@ -1,15 +1,15 @@
 // The screens of what the cluster is doing now: transactions, reassignments and the metadata quorum.
 import { bar } from "./chart.js";
-import { badge, code, heading, loadingCard, muted, numberColumn, replace, stack, table, tiles, topicColumn } from "./dom.js";
+import { badge, code, heading, loadingCard, muted, numberColumn, replace, stack, statusColumn, table, tiles, topicColumn } from "./dom.js";
 import * as format from "./format.js";
 
 const INTERVAL_MS = 5000;
 
 export function transactionsScreen(view) {
-  const toneOf = (row) => (row.open_ms === null ? "muted" : row.open_ms > row.timeout_ms ? "bad" : "good");
   const list = table([
     { title: "Transactional id", value: (row) => row.transactional_id },
-    { title: "State", value: (row) => row.state, format: (state, row) => badge(state, toneOf(row)) },
+    { title: "State", value: (row) => row.state },
+    statusColumn("Progress"),
     { title: "Partitions", value: (row) => format.partitions(row.topics), format: format.text },
     numberColumn("Open for", "open_ms", format.period),
     numberColumn("Timeout", "timeout_ms", format.period),
@@ -41,7 +41,8 @@ export function quorumScreen(view) {
   const summary = stack();
   const list = table([
     { title: "Node", value: (row) => row.id },
-    { title: "Role", value: (row) => row.role, format: (role) => badge(role, role === "leader" ? "good" : "muted") },
+    { title: "Role", value: (row) => row.role, format: (role) => badge(role) },
+    statusColumn(),
     { title: "Directory id", value: (row) => row.directory_id, format: code },
     numberColumn("Log end offset", "log_end_offset"),
     numberColumn("Lag", "lag"),

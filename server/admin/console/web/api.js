@@ -24,6 +24,23 @@ function address(segments, query) {
   return `api/v1/${path.join("/")}${search && "?"}${search}`;
 }
 
+// Kafka's name of an error is shown only if the reason says no more than that a request has failed.
+export function inPlainWords(code, reason) {
+  if (!code || !/^The request for .* failed\.$/.test(reason)) return reason;
+  return code.endsWith("_AUTHORIZATION_FAILED") ? reason.replace(/failed\.$/, "is not allowed for this user.") : `${reason} (${code})`;
+}
+
+// Browsers forget the password of Basic authentication only when a request with another one is rejected. Returns
+// whether that has happened: a client certificate stays valid.
+export function signOut() {
+  return new Promise((resolve) => {
+    const request = new XMLHttpRequest();
+    request.open("GET", new URL("api/v1/console", location.origin + location.pathname), true, "signed-out", "-");
+    request.onloadend = () => resolve(request.status === 401);
+    request.send();
+  });
+}
+
 // Returns the body of the response. If the request fails, throws an Error with the server's `code` and `reason`.
 export async function fetchText(url, options) {
   let response;
@@ -38,8 +55,7 @@ export async function fetchText(url, options) {
   const isJson = response.headers.get("Content-Type")?.startsWith("application/json");
   const { error, code } = isJson ? JSON.parse(text) : { error: text };
   const reason = error || `HTTP status ${response.status}`;
-  const addsNothing = !code || reason.includes(code) || ["INVALID_REQUEST", "NETWORK_EXCEPTION"].includes(code);
-  throw Object.assign(new Error(addsNothing ? reason : `${code}: ${reason}`), { code, reason });
+  throw Object.assign(new Error(inPlainWords(code, reason)), { code, reason });
 }
 
 export async function get(view, segments, query = {}) {

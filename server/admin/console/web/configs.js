@@ -49,6 +49,7 @@ function sourceOf(config) {
 }
 
 function editAction(view, path, config) {
+  const patch = ({ value, change }, is_dry_run) => send("PATCH", path, { configs: { [config.name]: change === "set" ? value : null }, is_dry_run });
   return action("Edit", {
     title: config.name,
     verb: "Save",
@@ -57,8 +58,12 @@ function editAction(view, path, config) {
       valueField(config),
       select("Change", "change", [["set", "Set this value"], ["delete", "Return to the inherited value"]]),
     ],
-    submit: async ({ value, change }) => {
-      await send("PATCH", path, { configs: { [config.name]: change === "set" ? value : null } });
+    preview: async (values) => {
+      const { removal } = await patch(values, true);
+      return removal && el("strong", {}, removal.text);
+    },
+    submit: async (values) => {
+      await patch(values, false);
       view.open();
       return `Changed ${config.name}.`;
     },

@@ -1,8 +1,14 @@
 // The parts that all screens are made of. Strings become text nodes: no code of the console parses markup.
-import { integer } from "./format.js";
+import { inPlainWords } from "./api.js";
+import { figure, integer } from "./format.js";
 
 const ROWS_PER_PAGE = 200;
 const NOTICE_MS = 6000;
+const TONES = { error: "bad", warning: "warning", unknown: "muted", info: "muted", ok: "good" };
+
+// The texts of the tables' filters by their labels. They last until another screen opens.
+const filters = new Map();
+addEventListener("hashchange", () => filters.clear());
 
 const present = (children) => children.flat(Infinity).filter((child) => child || child === 0);
 
@@ -19,13 +25,27 @@ export function fill(node, attributes, children) {
 export const el = (tag, attributes = {}, ...children) => fill(document.createElement(tag), attributes, children);
 export const replace = (node, ...children) => node.replaceChildren(...present(children));
 export const stack = (...children) => el("div", { class: "stack" }, children);
-export const code = (text) => el("code", {}, text);
+export const code = (text) => el("code", { class: /\S{40}/.test(text) && "long" }, text);
 export const muted = (text) => el("span", { class: "muted" }, text);
 export const badge = (text, tone = "muted") => el("span", { class: `badge ${tone}` }, text);
 export const errorBox = (message) => el("p", { class: "error", role: "alert" }, message);
 export const heading = (title, ...actions) => el("header", {}, el("h1", {}, title), actions);
 export const route = (...segments) => `#/${segments.map(encodeURIComponent).join("/")}`;
 export const link = (text, ...segments) => el("a", { href: route(...segments) }, String(text) || "(empty)");
+
+// The server decides every state. A `status` has it as {state, level, reason}.
+export const toneOf = (status) => TONES[status.level];
+export const statusBadge = (status) => fill(badge(status.state, toneOf(status)), { title: status.reason || null }, []);
+export const statusNote = ({ level, reason }) => reason && el("p", { class: level === "error" ? "error" : "note" }, reason);
+export const byUrgency = (a, b) => Object.keys(TONES).indexOf(a.status.level) - Object.keys(TONES).indexOf(b.status.level);
+export const statusColumn = (title = "State") => ({ title, value: (row) => row.status.state, format: (_, row) => statusBadge(row.status) });
+export const reasonColumn = { title: "Reason", value: (row) => row.status.reason };
+
+// Returns the number `row[key]`, marked if the server says that it is not exact.
+export function figureOf(row, key, format = integer) {
+  const doubt = row.inexact?.[key];
+  return doubt ? el("span", { title: doubt.reason }, figure(format(row[key], row), doubt.state)) : format(row[key], row);
+}
 
 export function card(title, ...children) {
   return el("section", { class: "card stack" }, title && el("header", {}, el("h2", {}, title)), children);
@@ -56,14 +76,12 @@ export function notify(message) {
 export function tableRow(columns, row) {
   return el("tr", {}, columns.map((column) => {
     const value = column.value?.(row);
-    return el("td", { class: column.class }, column.format ? column.format(value, row) : value);
+    return el("td", { class: column.class, "data-label": column.title }, column.format ? column.format(value, row) : value);
   }));
 }
 
-export const numberColumn = (title, key, format = integer) => ({ title, value: (row) => row[key], format, class: "number" });
-// Shows a sum as a lower bound if the row's `is_partial` says that terms are missing.
-export const sumColumn = (title, key, format = integer) =>
-  numberColumn(title, key, (value, row) => (row.is_partial && value !== null ? "≥ " : "") + format(value));
+export const numberColumn = (title, key, format = integer) =>
+  ({ title, value: (row) => row[key], format: (_, row) => figureOf(row, key, format), class: "number" });
 export const topicColumn = { title: "Topic", value: (row) => row.topic, format: (name) => link(name, "topics", name) };
 
 const collator = new Intl.Collator("en", { numeric: true });
@@ -72,12 +90,37 @@ function compare(a, b) {
   return collator.compare(String(a ?? ""), String(b ?? ""));
 }
 
+// Replaces the children that differ, so that a refresh keeps the focus and a selection.
+export function replaceIfChanged(node, ...children) {
+  const wanted = present(children);
+  const controls = () => [...node.querySelectorAll("a, button")];
+  const focused = controls().indexOf(document.activeElement);
+  const old = [...node.children];
+  wanted.forEach((child, index) => {
+    if (index >= old.length) node.append(child);
+    else if (!old[index].isEqualNode(child)) old[index].replaceWith(child);
+  });
+  for (const child of old.slice(wanted.length)) child.remove();
+  if (focused >= 0 && !node.contains(document.activeElement)) controls()[focused]?.focus({ preventScroll: true });
+}
+
+// Returns a frame for a table. If the table is wider than that, it shows each row as a list of labels and values.
+export function fitted(grid) {
+  const frame = el("div", { class: "scroll" }, grid);
+  function fit() {
+    frame.classList.remove("stacked");
+    frame.classList.toggle("stacked", frame.scrollWidth > frame.clientWidth);
+  }
+  new ResizeObserver(() => requestAnimationFrame(fit)).observe(grid);
+  return frame;
+}
+
 // Returns a table that sorts by any column, numbers at first with the largest on top. `filter` is the label of a search
 // field for the columns without numbers, and `empty` the text for no rows.
 // The method `update` of the result replaces the rows, and keeps the order and the filter.
 export function table(columns, rows, { empty = "None.", filter } = {}) {
   let [order, shownMax] = [null, ROWS_PER_PAGE];
-  const search = filter && el("input", { type: "search", placeholder: filter, "aria-label": filter, oninput: draw });
+  const search = filter && el("input", { type: "search", placeholder: filter, "aria-label": filter, value: filters.get(filter), oninput: draw });
   const headers = columns.map((column, index) => el("th", { class: column.class, scope: "col" },
     column.value ? el("button", { type: "button", onclick: () => sortBy(index) }, column.title) : column.title));
   const body = el("tbody");
@@ -92,11 +135,12 @@ export function table(columns, rows, { empty = "None.", filter } = {}) {
   }
 
   function draw() {
+    if (search) filters.set(filter, search.value);
     const wanted = search ? search.value.toLowerCase() : "";
     const searched = columns.filter((column) => column.class !== "number");
     const found = rows.filter((row) => !wanted || searched.some(({ value }) => String(value?.(row) ?? "").toLowerCase().includes(wanted)));
     if (order) found.sort((a, b) => order.sign * compare(columns[order.index].value(a), columns[order.index].value(b)));
-    replace(body, found.slice(0, shownMax).map((row) => tableRow(columns, row)));
+    replaceIfChanged(body, found.slice(0, shownMax).map((row) => tableRow(columns, row)));
     none.hidden = found.length > 0;
     none.textContent = rows.length > 0 ? "No row matches the filter." : empty;
     more.hidden = found.length <= shownMax;
@@ -104,17 +148,16 @@ export function table(columns, rows, { empty = "None.", filter } = {}) {
   }
 
   draw();
-  const grid = el("div", { class: "scroll" }, el("table", {}, el("thead", {}, el("tr", {}, headers)), body));
   const update = (newRows) => {
     rows = newRows;
-    if (!body.contains(document.activeElement)) draw();  // Drawing would remove the focused link.
+    draw();
   };
-  return Object.assign(stack(search, grid, none, more), { update });
+  return Object.assign(stack(search, fitted(el("table", {}, el("thead", {}, el("tr", {}, headers)), body)), none, more), { update });
 }
 
 // Returns the "warnings" of a response, which say what it lacks.
 export function warnings(response) {
-  const [first, ...others] = response.warnings ?? [];
+  const [first, ...others] = (response.warnings ?? []).map((text) => text.replace(/^([A-Z_]+): (.*)$/s, (_, code, reason) => inPlainWords(code, reason)));
   return stack(first && el("div", { class: "note" }, el("p", { class: "warning" }, first), others.length > 0 &&
     el("details", {}, el("summary", {}, "More warnings"), others.map((text) => el("p", { class: "warning" }, text)))));
 }

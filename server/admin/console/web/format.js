@@ -16,6 +16,8 @@ function scaled(value, base, units) {
 
 // Takes a Number, a BigInt or a string of digits, and keeps every digit.
 export const integer = (value) => (value === null || value === undefined ? UNKNOWN : BigInt(value).toLocaleString("en-US"));
+// Marks the text of a number with the state that the server has given it.
+export const figure = (number, state) => ({ at_least: `≥ ${number}`, old: `${number} (outdated)` })[state] ?? "unknown";
 export const bytes = (value) => scaled(value, 1024, [" B", " KiB", " MiB", " GiB", " TiB", " PiB"]);
 export const count = (value) => scaled(value, 1000, ["", " k", " M", " G", " T"]);
 export const duration = (seconds) => scaled(seconds === null ? null : seconds * 1e6, 1000, [" µs", " ms", " s"]);
@@ -30,7 +32,7 @@ export const sum = (values) => values.reduce((total, value) => total + BigInt(va
 
 // Formats milliseconds in the largest unit that fits.
 export function period(milliseconds) {
-  if (milliseconds === null) return UNKNOWN;
+  if (milliseconds === null || milliseconds < 0) return UNKNOWN;
   const units = [[86_400_000, "day"], [3_600_000, "hour"], [60_000, "minute"], [1000, "second"]];
   const [size, unit] = units.find(([each]) => milliseconds >= each) ?? [];
   if (!unit) return `${milliseconds} ms`;

@@ -25,6 +25,8 @@ export function select(label, name, options) {
 // Returns `field`, which a dialog then shows only while `isWanted` accepts the values of its fields.
 export const onlyIf = (isWanted, field) => Object.assign(field, { isWanted });
 
+export const checkbox = (label, name) => el("label", { class: "check" }, el("input", { name, type: "checkbox" }), el("span", {}, label));
+
 export const valuesOf = (form) => Object.fromEntries(new FormData(form));
 export const optionalNumber = (text) => (text === "" ? undefined : Number(text));
 
@@ -37,14 +39,14 @@ export function pairsOf(text) {
   });
 }
 
-function openDialog({ title, fields = () => [], verb, isDangerous, preview, submit }) {
-  const [problem, effect] = [stack(), stack()];
+function openDialog({ title, fields = () => [], verb, isDangerous, introduction, preview, submit }) {
+  const [problem, effect, facts] = [stack(), stack(), stack()];
   let previewed = null;  // The values whose effect is shown, as JSON.
   // A double click on "Preview" must not make the change.
   const confirm = el("button", { onclick: (event) => preview && event.detail > 1 && event.preventDefault() });
   const cancel = el("button", { type: "button", onclick: () => dialog.close() }, "Cancel");
   const form = el("form", { class: "stack", onsubmit, oninput: refresh, onchange: refresh },
-    el("h2", {}, title), fields(), effect, problem, el("div", { class: "toolbar" }, cancel, confirm));
+    el("h2", {}, title), facts, fields(), effect, problem, el("div", { class: "toolbar" }, cancel, confirm));
   const dialog = el("dialog", { "aria-label": title, class: preview && "large", onclose: () => dialog.remove() }, form);
 
   const needsPreview = () => Boolean(preview) && previewed !== JSON.stringify(valuesOf(form));
@@ -54,16 +56,19 @@ function openDialog({ title, fields = () => [], verb, isDangerous, preview, subm
       if (field.isWanted) field.hidden = field.control.disabled = !field.isWanted(valuesOf(form));
     }
     effect.hidden = needsPreview();
-    confirm.textContent = needsPreview() ? "Preview" : verb;
-    confirm.className = isDangerous && !needsPreview() ? "danger" : "primary";
+    confirm.textContent = needsPreview() && isDangerous ? "Preview" : verb;
+    confirm.className = (preview ? !needsPreview() : isDangerous) ? "danger" : "primary";
   }
 
   async function showEffect(values) {
-    replace(effect, await preview(values));
+    const shown = await preview(values);
+    if (!shown) return false;
+    replace(effect, shown);
     replace(problem);
     previewed = JSON.stringify(values);
     refresh();
     cancel.focus();  // A second Enter must not make the change.
+    return true;
   }
 
   async function onsubmit(event) {
@@ -71,10 +76,9 @@ function openDialog({ title, fields = () => [], verb, isDangerous, preview, subm
     if (confirm.hasAttribute("aria-disabled")) return;
     confirm.setAttribute("aria-disabled", "true");
     try {
-      if (needsPreview()) {
-        await showEffect(valuesOf(form));
-      } else {
-        notify(await submit(valuesOf(form)));
+      const values = valuesOf(form);
+      if (!needsPreview() || !(await showEffect(values))) {
+        notify(await submit(values));
         dialog.close();
       }
     } catch (error) {
@@ -87,10 +91,17 @@ function openDialog({ title, fields = () => [], verb, isDangerous, preview, subm
   document.body.append(dialog);
   refresh();
   dialog.showModal();
+  if (!introduction) return;
+  confirm.setAttribute("aria-disabled", "true");
+  introduction().then((shown) => {
+    replace(facts, shown);
+    confirm.removeAttribute("aria-disabled");
+  }, (error) => replace(problem, errorBox(error.message)));
 }
 
 // Returns a button that opens a dialog with `fields()`. `submit` gets their values, makes the change, and returns a
-// message. If there is a `preview`, it gets the same values before, and returns elements that show the effect.
+// message. If there is a `preview`, it gets the same values before, and returns elements that show the effect, or
+// nothing for a harmless change. An `introduction` reads facts that the dialog shows before it accepts anything.
 // In a read-only console the button stays focusable and says why it does nothing.
 export function action(label, options) {
   const reason = session.role === "viewer" ? "The role viewer may not make changes." : READ_ONLY;

@@ -1,7 +1,10 @@
 // The list of groups, and one group with its lag and its members.
 import { get, send } from "./api.js";
 import { bar, lineChart } from "./chart.js";
-import { badge, card, code, el, heading, link, loadingCard, muted, numberColumn, replace, stack, sumColumn, table, tiles, topicColumn } from "./dom.js";
+import {
+  byUrgency, card, code, el, figureOf, heading, link, loadingCard, muted, numberColumn, replaceIfChanged, stack, statusColumn, statusNote, table,
+  tiles, toneOf, topicColumn,
+} from "./dom.js";
 import * as format from "./format.js";
 import { action } from "./forms.js";
 import { resetAction } from "./offsets.js";
@@ -10,24 +13,30 @@ const INTERVAL_MS = 2000;
 const LIST_INTERVAL_MS = 10_000;
 const LISTED_TOPICS_MAX = 2;
 
-const toneOf = (state) => ({ Stable: "good", Empty: "muted", Dead: "muted" })[state] ?? "warning";
+const age = (seconds) => (seconds === 0 ? "< 15 seconds" : format.period(seconds && seconds * 1000));
+const ageColumn = numberColumn("Oldest unread", "lag_seconds", (seconds, row) => (row.lag === 0 ? format.text(null) : age(seconds)));
+
+const hasFault = ({ status }) => toneOf(status) === "bad" || toneOf(status) === "warning";
 
 function topicLinks(names) {
   const links = names.slice(0, LISTED_TOPICS_MAX).map((name, index) => [index > 0 && ", ", link(name, "topics", name)]);
   return [links, names.length > LISTED_TOPICS_MAX && muted(` and ${names.length - LISTED_TOPICS_MAX} more`)];
 }
 
-// Returns the groups of one topic, or all. The largest lag is first.
+// Returns the groups of one topic, or all. Those with a fault are first, and then the largest lags.
 export function groupsCard(view, topic) {
   const list = table([
     { title: "Group", value: (group) => group.group_id, format: (id) => link(id, "groups", id) },
     { title: "Type", value: (group) => group.type, class: "narrow" },
-    { title: "State", value: (group) => group.state, format: (state) => badge(format.text(state), toneOf(state)) },
+    { title: "State", value: (group) => group.state, format: format.text },
+    statusColumn("Progress"),
     topic === undefined && { title: "Topics", value: (group) => group.topics, format: topicLinks },
     numberColumn("Members", "member_count"),
-    sumColumn(topic === undefined ? "Lag" : "Lag in this topic", "lag"),
-  ].filter(Boolean), [], { filter: "Filter groups", empty: topic === undefined ? "The cluster has no groups." : "No group reads this topic." });
-  return loadingCard(view, LIST_INTERVAL_MS, ["group-lags"], { topic }, list, ({ groups }) => groups.sort((a, b) => (b.lag ?? -1) - (a.lag ?? -1)));
+    ageColumn,
+    numberColumn(topic === undefined ? "Lag" : "Lag in this topic", "lag"),
+  ].filter(Boolean), [], { filter: "Filter groups", empty: topic === undefined ? "No group was found." : "No group of this topic was found." });
+  return loadingCard(view, LIST_INTERVAL_MS, ["group-lags"], { topic }, list, ({ groups }) =>
+    groups.sort((a, b) => (hasFault(a) || hasFault(b) ? byUrgency(a, b) : 0) || (b.lag ?? -1) - (a.lag ?? -1)));
 }
 
 function deleteAction(view, id) {
@@ -55,6 +64,8 @@ const OFFSET_COLUMNS = [
   numberColumn("Offset", "offset"),
   numberColumn("End offset", "end_offset"),
   numberColumn("Lag", "lag"),
+  ageColumn,
+  statusColumn("Progress"),
   { title: "Relative lag", format: (_, row) => bar(row.lag, row.lagMax, `Lag ${format.integer(row.lag)}`, "warning") },
 ];
 
@@ -73,21 +84,15 @@ export async function groupsScreen(view, id) {
   const offsets = table(OFFSET_COLUMNS, [], { empty: "The group has no offsets." });
   const members = table(MEMBER_COLUMNS, [], { empty: "The group has no members." });
 
-  async function refresh() {
-    const group = await get(view, ["groups", id]);
-    view.warn("group", group);
-    replace(summary, tiles([
-      ["State", group.state, toneOf(group.state)], ["Type", group.type], ["Assignor", format.text(group.assignor)],
-      ["Coordinator", `Broker ${group.coordinator_id}`], ["Members", group.members.length],
-      ["Lag", (group.is_partial && group.lag !== null ? "≥ " : "") + format.integer(group.lag)],
-    ]));
-    chart.add([group.lag === null ? null : Math.max(0, Number(group.lag))]);
-    offsets.update(offsetRows(group));
-    members.update(group.members);
-    return group;
-  }
-
-  const group = await refresh();
-  view.repeat(INTERVAL_MS, refresh);
+  const group = await view.load(INTERVAL_MS, ["groups", id], {}, (shown) => {
+    replaceIfChanged(summary, tiles([
+      ["Progress", shown.status.state, toneOf(shown.status)], ["State", shown.state], ["Type", shown.type],
+      ["Assignor", format.text(shown.assignor)], ["Coordinator", `Broker ${shown.coordinator_id}`], ["Members", shown.members.length],
+      ["Lag", figureOf(shown, "lag")], ["Oldest unread", ageColumn.format(null, shown)],
+    ]), statusNote(shown.status));
+    chart.add([shown.is_partial ? null : Number(shown.lag)]);
+    offsets.update(offsetRows(shown));
+    members.update(shown.members);
+  });
   return [heading(id, resetAction(group), deleteAction(view, id)), summary, chart, card("Members", members), card("Partitions", offsets)];
 }

@@ -1,6 +1,8 @@
 // The links that copy other clusters into this one, and the progress or the report of one link.
 import { get, send } from "./api.js";
-import { badge, card, code, el, heading, link, loadingCard, numberColumn, replace, stack, table, tiles, topicColumn } from "./dom.js";
+import {
+  badge, card, code, el, figureOf, heading, link, loadingCard, numberColumn, replace, stack, statusColumn, table, tiles, toneOf, topicColumn,
+} from "./dom.js";
 import * as format from "./format.js";
 import { action } from "./forms.js";
 
@@ -8,21 +10,22 @@ const REFRESH_MS = 2000;
 
 const isPromoted = ({ phase, is_drill }) => !is_drill && ["promoted", "reversed", "retired"].includes(phase);
 const phaseOf = (status) => (status.is_drill ? "drill" : status.phase);
-const toneOf = (status) => (status.problems.length === 0 && (status.phase === "copying" || isPromoted(status)) ? "good" : "warning");
 const known = (number) => (number < 0 ? null : number);
-const period = (milliseconds) => format.period(known(milliseconds));
+const { period } = format;
 const pauseOf = ({ pause_ms: ms, proxies }) => (ms < 0 ? ms : Math.max(ms, ...proxies.filter((one) => one.is_current).map((one) => one.held_ms)));
 const textColumn = (title, key) => ({ title, value: (row) => row[key], format: format.text });
 
 const LAGS = [["Lag", "bytes", format.bytes], ["Records behind", "records", format.integer], ["Time behind", "ms", period]];
-const lagOf = (row, key) => (isPromoted(row) || (row.is_measured === false && row.lag[key] === 0) ? null : row.lag[key]);
-const LAG_COLUMNS = LAGS.map(([title, key, formatted]) => ({ title, value: (row) => lagOf(row, key), format: formatted, class: "number" }));
+const LAG_COLUMNS = LAGS.map(([title, key, formatted]) => ({
+  title, value: (row) => row.lag[key], format: (_, row) => (isPromoted(row) ? format.text(null) : figureOf(row.lag, key, formatted)), class: "number",
+}));
 const PARTITION_COLUMNS = [topicColumn, numberColumn("Partition", "partition")];
 
 function linkList(view) {
   const list = table([
     { title: "Link", value: (status) => status.name, format: (name) => link(name, "links", name) },
-    { title: "Phase", value: phaseOf, format: (phase, status) => badge(phase, toneOf(status)) },
+    { title: "Phase", value: phaseOf },
+    statusColumn(),
     { title: "Source", value: (status) => status.settings["source.bootstrap.servers"], format: format.text },
     ...LAG_COLUMNS,
     { title: "Problems", value: (status) => status.problems.length, class: "number" },
@@ -47,16 +50,16 @@ function summaryOf(status) {
     ["Pause of writes", period(pauseOf(status))],
     ["Late records at the source", format.integer(status.late_records), status.late_records > 0 && "warning"],
   ] : [
-    ...LAGS.map(([label, key, formatted]) => [label, formatted(lagOf(status, key))]),
+    ...LAGS.map(([label, key, formatted]) => [label, figureOf(status.lag, key, formatted)]),
     ["Rate", format.byteRate(status.bytes_per_second)],
-    ["Remaining", period(status.remaining_ms)],
+    ["Remaining", figureOf(status, "remaining_ms", period)],
     ["Groups", format.integer(status.groups)],
     ["Transactional ids", format.integer(status.transactions)],
   ];
-  const notes = [...new Set(status.problems), status.cancellation && `The last switch was cancelled: ${status.cancellation}`].filter(Boolean);
+  const notes = [...new Set([status.status.reason, ...status.problems]), status.cancellation && `The last switch was cancelled: ${status.cancellation}`].filter(Boolean);
   return [
     notes.length > 0 && el("div", { class: "note" }, notes.map((text) => el("p", { class: "warning" }, text))),
-    tiles([["Phase", [phaseOf(status), status.step && `: ${status.step}`], toneOf(status)],
+    tiles([["State", status.status.state, toneOf(status.status)], ["Phase", [phaseOf(status), status.step && `: ${status.step}`]],
       ["Driver", status.driver < 0 ? "None" : `Broker ${status.driver}`], ...figures]),
   ];
 }

@@ -70,7 +70,7 @@ export function deleteRecordsAction(view, name) {
     ],
     preview: async (values) => {
       const planned = await remove(values, true);
-      return [el("strong", {}, `This deletes ${amount(planned)}. It cannot be undone.`), previewTable(planned.offsets, "start")];
+      return [el("strong", {}, planned.removal.text), previewTable(planned.offsets, "start")];
     },
     submit: async (values) => {
       const deleted = await remove(values, false);

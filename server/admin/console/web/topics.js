@@ -1,7 +1,10 @@
 // The list of topics, and the tabs of one topic.
 import { get, send } from "./api.js";
 import { configsCard } from "./configs.js";
-import { badge, card, el, heading, link, muted, numberColumn, replace, stack, sumColumn, table, tabs, tiles } from "./dom.js";
+import {
+  badge, byUrgency, card, el, figureOf, heading, link, muted, numberColumn, replaceIfChanged, stack, statusBadge, statusColumn, statusNote,
+  table, tabs, tiles,
+} from "./dom.js";
 import * as format from "./format.js";
 import { action, input, optionalNumber, pairsOf, textArea } from "./forms.js";
 import { groupsCard } from "./groups.js";
@@ -11,11 +14,7 @@ import { TRAFFIC_INTERVAL_MS, topicCharts } from "./traffic.js";
 
 const RATES_INTERVAL_MS = 10_000;
 const DETAILS_INTERVAL_MS = 60_000;
-const TONES = { offline: "bad", "under-replicated": "warning", "in sync": "good" };
-const stateOf = (isOffline, isUnderReplicated) => (isOffline ? "offline" : isUnderReplicated ? "under-replicated" : "in sync");
-// Kafka's protocol knows the registry's topic as an ordinary one.
-const isInternal = (topic) => topic.is_internal || /^(_schemas$|__muir_|__remote_log_metadata$)/.test(topic.name);
-const stateBadge = (state) => badge(state, TONES[state]);
+const PARTITIONS_INTERVAL_MS = 5000;
 
 function createAction(view) {
   return action("Create topic", {
@@ -56,7 +55,8 @@ function growAction(view, topic) {
 function deleteAction(view, name) {
   return action("Delete topic", {
     isDangerous: true,
-    fields: () => [el("p", {}, `This removes ${name} and all its messages.`), input("Type the name of the topic", "typed", { required: true })],
+    introduction: async () => el("strong", {}, (await send("DELETE", ["topics", name], { is_dry_run: true })).removal.text),
+    fields: () => input("Type the name of the topic", "typed", { required: true }),
     submit: async ({ typed }) => {
       if (typed !== name) throw new Error(`The name of the topic is ${name}.`);
       await send("DELETE", ["topics", name]);
@@ -67,58 +67,51 @@ function deleteAction(view, name) {
 }
 
 function nameCell(name, topic) {
-  const state = stateOf(topic.offline_count > 0, topic.under_replicated_count > 0);
-  const count = topic.offline_count || topic.under_replicated_count;
-  return [link(name, "topics", name), " ", isInternal(topic) && badge("internal"), " ", count > 0 && badge(`${count} ${state}`, TONES[state])];
-}
-
-// Sizes, rates and groups need all brokers. They are added when they arrive, so that a broker that hangs delays only them.
-function followDetails(view, topics, list) {
-  function add(rows, missing) {
-    const byName = new Map(rows.map((row) => [row.name, row]));
-    list.update(topics.map((topic) => Object.assign(topic, byName.get(topic.name) ?? missing)));
-  }
-
-  view.follow(DETAILS_INTERVAL_MS, ["topic-sizes"], {}, (sizes) => add(sizes.topics, { size_bytes: null }));
-  view.follow(RATES_INTERVAL_MS, ["topic-rates"], {}, (rates) => add(rates.topics, { bytes_in: null, bytes_out: null }));
-  view.follow(DETAILS_INTERVAL_MS, ["group-lags"], {}, ({ groups }) => {
-    const readers = Map.groupBy(groups.flatMap((group) => group.topics), (name) => name);
-    add([...readers].map(([name, all]) => ({ name, group_count: all.length })), { group_count: 0 });
-  });
+  return [link(name, "topics", name), " ", (topic.is_internal || topic.is_system) && badge("internal"), " ",
+    topic.status.level !== "ok" && statusBadge(topic.status)];
 }
 
 async function topicList(view) {
-  const { topics } = await get(view, ["topics"]);
-  const rankOf = (topic) => (topic.offline_count > 0 ? 0 : topic.under_replicated_count > 0 ? 1 : 2);
   const rate = (value) => (value ? format.byteRate(value) : muted(format.byteRate(value)));
-  topics.sort((a, b) => rankOf(a) - rankOf(b) || isInternal(a) - isInternal(b));
   const list = table([
     { title: "Topic", value: (topic) => topic.name, format: nameCell },
     numberColumn("Partitions", "partition_count"),
     numberColumn("Replicas", "replication_factor"),
-    sumColumn("Size", "size_bytes", format.bytes),
+    numberColumn("Size", "size_bytes", format.bytes),
     numberColumn("In", "bytes_in", rate),
     numberColumn("Out", "bytes_out", rate),
     numberColumn("Groups", "group_count", (count, topic) => (count ? link(count, "topics", topic.name, "groups") : muted(format.integer(count)))),
-  ], topics, { filter: "Filter topics", empty: "The cluster has no topics." });
-  followDetails(view, topics, list);
-  return [heading("Topics", muted(format.plural(topics.length, "topic")), createAction(view), link("Deletions", "deletions")), card(null, list)];
+  ], [], { filter: "Filter topics", empty: "No topic was found." });
+  const total = muted("");
+  let [topics, sizes, rates, readers] = [[], new Map(), new Map(), null];
+  const byName = (rows) => new Map(rows.map((row) => [row.name, row]));
+  const drawAfter = (take) => (response) => {
+    take(response);
+    list.update(topics.map((topic) =>
+      ({ ...topic, ...sizes.get(topic.name), ...rates.get(topic.name), group_count: readers && (readers.get(topic.name)?.length ?? 0) })));
+  };
+  await view.load(RATES_INTERVAL_MS, ["topics"], {}, drawAfter((response) => {
+    topics = response.topics.sort((a, b) => byUrgency(a, b) || a.is_system - b.is_system);
+    total.textContent = format.plural(topics.length, "topic");
+  }));
+  // Sizes, rates and groups are added when they arrive.
+  view.follow(DETAILS_INTERVAL_MS, ["topic-sizes"], {}, drawAfter((response) => { sizes = byName(response.topics); }));
+  view.follow(RATES_INTERVAL_MS, ["topic-rates"], {}, drawAfter((response) => { rates = byName(response.topics); }));
+  view.follow(DETAILS_INTERVAL_MS, ["group-lags"], {}, drawAfter(({ groups }) => {
+    readers = Map.groupBy(groups.flatMap((group) => group.topics), (name) => name);
+  }));
+  return [heading("Topics", total, createAction(view), link("Deletions", "deletions")), card(null, list)];
 }
 
-function topicTiles(view, topic) {
-  const total = (values, formatted) =>
-    (values.every((value) => value === null) ? formatted(null) : (values.includes(null) ? "≥ " : "") + formatted(format.sum(values)));
-  const tilesWith = (rates) => tiles([
+function topicTiles(topic, rates) {
+  return tiles([
     ["Partitions", format.integer(topic.partitions.length)],
     ["Replicas", format.integer(topic.replication_factor)],
-    ["Offsets", total(topic.partitions.map((row) => format.difference(row.end_offset, row.start_offset)), format.integer)],
-    ["Size", total(topic.partitions.map((row) => row.size_bytes), format.bytes)],
+    ["Offsets", figureOf(topic, "offset_count")],
+    ["Size", figureOf(topic, "size_bytes", format.bytes)],
     ["In", format.byteRate(rates?.bytes_in)],
     ["Out", format.byteRate(rates?.bytes_out)],
   ]);
-  const result = stack(tilesWith());
-  view.follow(TRAFFIC_INTERVAL_MS, ["topic-rates"], { topic: topic.name }, ({ topics }) => replace(result, tilesWith(topics[0])));
-  return result;
 }
 
 function tieredCard(tiered) {
@@ -131,20 +124,34 @@ function tieredCard(tiered) {
 }
 
 function partitionsTab(view, topic) {
-  const content = [
-    topicTiles(view, topic),
-    topic.tiered && tieredCard(topic.tiered),
-    card(null, table([
-      { title: "Partition", value: (row) => row.partition },
-      { title: "Leader", value: (row) => row.leader, format: format.text },
-      { title: "Replicas", value: (row) => format.list(row.replicas) },
-      { title: "In sync", value: (row) => format.list(row.isr) },
-      { title: "State", value: (row) => stateOf(row.leader === null, row.isr.length < row.replicas.length), format: stateBadge },
-      numberColumn("Start offset", "start_offset"),
-      numberColumn("End offset", "end_offset"),
-      numberColumn("Size", "size_bytes", format.bytes),
-    ], topic.partitions)),
-  ];
+  const summary = stack();
+  const list = table([
+    { title: "Partition", value: (row) => row.partition },
+    { title: "Leader", value: (row) => row.leader, format: format.text },
+    { title: "Replicas", value: (row) => format.list(row.replicas) },
+    { title: "In sync", value: (row) => format.list(row.isr) },
+    statusColumn(),
+    numberColumn("Start offset", "start_offset"),
+    numberColumn("End offset", "end_offset"),
+    numberColumn("Size", "size_bytes", format.bytes),
+  ], []);
+  let [shown, rates] = [topic, null];
+  function draw() {
+    replaceIfChanged(summary, statusNote(shown.status), topicTiles(shown, rates), shown.tiered && tieredCard(shown.tiered));
+    list.update(shown.partitions);
+  }
+  draw();
+  // The sizes of a tiered topic are expensive to read.
+  view.repeat(topic.tiered ? DETAILS_INTERVAL_MS : PARTITIONS_INTERVAL_MS, async () => {
+    shown = await get(view, ["topics", topic.name]);
+    view.warn("topic", shown);
+    draw();
+  }, Date.now());
+  view.follow(TRAFFIC_INTERVAL_MS, ["topic-rates"], { topic: topic.name }, ({ topics }) => {
+    [rates] = topics;
+    draw();
+  });
+  const content = [summary, card(null, list)];
   return { content, actions: [growAction(view, topic), deleteRecordsAction(view, topic.name), deleteAction(view, topic.name)] };
 }
 

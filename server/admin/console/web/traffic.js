@@ -1,5 +1,5 @@
 // Charts of the traffic that the brokers have recorded.
-import { session } from "./api.js";
+import { get, session } from "./api.js";
 import { lineChart } from "./chart.js";
 import { el, replace, stack } from "./dom.js";
 import * as format from "./format.js";
@@ -36,8 +36,11 @@ export function clusterCharts(view) {
   const result = stack(grid(charts));
   const query = { after: 0 };
   let ofTopics = null;
-  view.follow(TRAFFIC_INTERVAL_MS, ["cluster", "traffic"], query, ({ points, warnings }) => {
-    if (!ofTopics && warnings[0]?.startsWith("CLUSTER_AUTHORIZATION_FAILED")) replace(result, (ofTopics = topicCharts(view)));
+  view.repeat(TRAFFIC_INTERVAL_MS, async () => {
+    if (ofTopics) return;
+    const { points, warnings } = await get(view, ["cluster", "traffic"], query);
+    if (warnings[0]?.startsWith("CLUSTER_AUTHORIZATION_FAILED")) return replace(result, (ofTopics = topicCharts(view)));
+    view.warn("traffic", { warnings });
     query.after = points.at(-1)?.time ?? query.after;
     for (const [chart, keys] of charts) chart.extend(points.map((point) => ({ time: point.time, values: keys.map((key) => point[key]) })));
   });
