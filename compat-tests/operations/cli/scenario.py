@@ -110,7 +110,7 @@ class Scenario(Session):
                 ("--broker-defaults", "message.max.bytes", "2000000", "DEFAULT_BROKER", [{"name": "min.insync.replicas"}]),
                 ("--group billing", "share.auto.offset.reset", "earliest", "GROUP", []),
                 ("--client-metrics all", "interval.ms", "5000", "CLIENT_METRICS", [])):
-            self.does(f"config set {resource} {key}={value}", f"Set {key} for")
+            self.does(f"config set {resource} {key}={value} --yes", f"Set {key} for")
             config = {"name": key, "value": value, "source": f"DYNAMIC_{source}_CONFIG"}
             self.shows(f"config describe {resource}", {"configs": [config, *others]}, f"{key} DYNAMIC_{source}_CONFIG {value}")
             self.does(f"config delete {resource} {key}", f"Deleted {key} for")

@@ -24,6 +24,18 @@ FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--d
          "--disable-component-update", "--disable-sync", "--disable-dev-shm-usage", "--hide-scrollbars", "--no-proxy-server",
          "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"]
 TOO_WIDE = """return [...document.querySelectorAll("html, .scroll, dialog")].filter(node => node.scrollWidth > node.clientWidth).length"""
+# Returns the words that are on two lines, although one line of their cell or paragraph could hold them.
+BROKEN_WORDS = """const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT), range = document.createRange(), found = [];
+    while (walker.nextNode()) {
+      for (const word of walker.currentNode.data.matchAll(/(?<![\\w+/=])[\\p{L}\\d]{2,20}(?![\\w+/=])/gu)) {
+        range.setStart(walker.currentNode, word.index);
+        range.setEnd(walker.currentNode, word.index + word[0].length);
+        const tops = new Set([...range.getClientRects()].filter(box => box.width > 0).map(box => Math.round(box.top)));
+        if (tops.size > 1 && !walker.currentNode.parentElement.closest("code.long")) found.push(word[0]);
+      }
+    }
+    return found;"""
+NEXT_FRAMES = "const [done] = arguments; requestAnimationFrame(() => requestAnimationFrame(() => requestAnimationFrame(done)))"
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 T = TypeVar("T")
@@ -82,6 +94,15 @@ class Browser:
 
     def emulate(self, command: str, **parameters: Any) -> None:
         self.call("/goog/cdp/execute", {"cmd": f"Emulation.{command}", "params": parameters})
+
+    def faults_of_layout(self, *widths: int) -> list[str]:
+        """Returns what scrolls sideways or breaks a word.  The window keeps the last width."""
+        faults = []
+        for width in widths:
+            self.emulate("setDeviceMetricsOverride", width=width, height=720, deviceScaleFactor=1, mobile=False)
+            self.call("/execute/async", {"script": NEXT_FRAMES, "args": []})
+            faults += [f"{width}: too wide"] * self.run(TOO_WIDE) + [f"{width}: {word}" for word in self.run(BROKEN_WORDS)]
+        return faults
 
     def texts(self, selector: str) -> list[str]:
         return list(self.run("return [...document.querySelectorAll(arguments[0])].map(node => node.textContent)", selector))

@@ -2,73 +2,22 @@
 """The console in Chromium."""
 
 import json
-import pathlib
-import tempfile
 import time
 import unittest
 import urllib.parse
 
-from harness.console_node import AUTHORIZER, BEYOND_DOUBLE, MARKUP, WRITABLE, ConsoleNode
+from harness.console_node import AUTHORIZER, BEYOND_DOUBLE, MARKUP, WRITABLE
 from harness.muir_version import muir_version
 from harness.registry import ENABLED, avro_record
 from operations.console.browser import ENTER, ESCAPE, TAB, Browser, wait_for
+from operations.console.in_browser import InBrowser, open_browser
 
 browser: Browser
 
 
 def setUpModule() -> None:
     global browser
-    browser = Browser(pathlib.Path(unittest.enterModuleContext(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))))
-    unittest.addModuleCleanup(browser.close)
-    browser.emulate("setDeviceMetricsOverride", width=1200, height=680, deviceScaleFactor=1, mobile=False)
-
-
-class InBrowser(unittest.TestCase):
-    node: ConsoleNode
-    credentials = ""
-
-    @classmethod
-    def format(cls, settings: dict[str, str], has_tenants: bool = False) -> ConsoleNode:
-        cls.node = ConsoleNode(settings, has_tenants)
-        cls.addClassCleanup(cls.node.close)
-        return cls.node
-
-    def tearDown(self) -> None:
-        self.assert_intact()
-        browser.call("/url", {"url": "about:blank"})
-
-    def assert_intact(self) -> None:
-        self.assertEqual(browser.errors(), [])
-        self.assertEqual(browser.run("return [window.injected, document.scripts.length, document.images.length]"), [None, 1, 1])
-
-    def open(self, route: str) -> None:
-        browser.call("/url", {"url": "about:blank"})
-        browser.call("/url", {"url": f"http://{self.credentials}{self.node.address}/#/{route}"})
-        browser.find("main[aria-busy=false] h1")
-
-    def submit(self, button: str, *options: str, **fields: str) -> None:
-        """Opens a dialog, fills it, and confirms."""
-        browser.click("main button", button)
-        for option in options:
-            browser.click("dialog option", option)
-        for name, text in fields.items():
-            browser.fill(f"dialog [name='{name}']", text)
-        browser.click("dialog button:not([type])")
-
-    def wait_for_row(self, text: str, is_present: bool = True) -> None:
-        """Loads the screen again until the broker has applied a change."""
-        def is_applied() -> bool:
-            browser.call("/refresh", {})
-            browser.find("main[aria-busy=false] h1")
-            return any(text in row for row in browser.texts("tbody tr")) == is_present
-
-        wait_for("the dialog to close", lambda: not browser.texts("dialog"))
-        wait_for(f"the row {text}", is_applied)
-        self.assert_intact()
-
-    def expect_failed_request(self, status: int) -> None:
-        error, = wait_for("the failed request", browser.errors)
-        self.assertIn(f"status of {status}", error)
+    browser = open_browser()
 
 
 class Screens(InBrowser):
@@ -240,7 +189,7 @@ class Changes(InBrowser):
         self.assertEqual([error for error in browser.errors() if "status of 404" not in error], [])  # A refresh may come too late.
 
     def test_users_acls_and_quotas_show_markup_as_text(self) -> None:
-        for route, button, fields in (("users", "Set password", {"name": MARKUP, "password": "secret"}),
+        for route, button, fields in (("users", "Create user", {"name": MARKUP, "password": "secret"}),
                                       ("acls", "Add ACL", {"principal": f"User:{MARKUP}", "resource_name": MARKUP}),
                                       ("quotas", "Set quota", {"client-id": MARKUP, "value": "1000"})):
             self.open(route)
@@ -255,12 +204,6 @@ class Changes(InBrowser):
                 self.assert_intact()
             self.submit("Delete")
             self.wait_for_row(MARKUP, is_present=False)
-
-    def test_a_tenant_is_suspended(self) -> None:
-        self.node.host.create("acme", "listeners=one")
-        self.open("tenants/acme")
-        self.submit("Suspend")
-        browser.find("dd", "suspended")
 
 
 class Deletions(InBrowser):

@@ -12,7 +12,7 @@ from harness.console_node import MARKUP, WRITABLE, Console
 from harness.links import Linked
 from harness.record_batch import record_batch
 from harness.schema_client import errors_in, one_batch
-from operations.console.browser import TOO_WIDE, Browser, wait_for
+from operations.console.browser import Browser, wait_for
 
 SCREENSHOTS = os.environ.get("SCREENSHOTS")
 TRANSACTIONAL = 0x10
@@ -37,9 +37,7 @@ def populate(source: Side) -> None:
 class Links(unittest.TestCase):
     def check_screen(self, browser: Browser) -> None:
         wait_for("the screen", lambda: browser.run("return getComputedStyle(document.querySelector('main')).opacity") == "1")
-        for width in 900, 1400:
-            browser.emulate("setDeviceMetricsOverride", width=width, height=720, deviceScaleFactor=1, mobile=False)
-            self.assertEqual(browser.run(TOO_WIDE), 0, width)
+        self.assertEqual(browser.faults_of_layout(390, 960, 1400), [])
         self.assertEqual((browser.texts(".error, main img, main script"), browser.errors()), ([], []))
         self.assertNotRegex(browser.texts("main")[0], r"undefined|NaN|\[object")
 

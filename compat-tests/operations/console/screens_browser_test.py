@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Every screen of the console of a large cluster, at two widths and in both themes.
+"""Every screen of the console of a large cluster, at three widths and in both themes.
 
 With SCREENSHOTS=DIRECTORY in the environment it keeps the pictures of the manual there, and with ALL_SCREENSHOTS=DIRECTORY all.
 """
@@ -19,7 +19,7 @@ from harness.kafka_messages import fetch
 from harness.tenants.described_client import rule
 from harness.registry import ENABLED, avro_record
 from harness.tenants.hosting import Host
-from operations.console.browser import BACKSPACE, ENTER, TOO_WIDE, Browser, wait_for
+from operations.console.browser import BACKSPACE, ENTER, Browser, wait_for
 from operations.console.three_nodes import ConsoleCluster
 
 SCREENSHOTS, ALL_SCREENSHOTS = os.environ.get("SCREENSHOTS"), os.environ.get("ALL_SCREENSHOTS")
@@ -38,11 +38,11 @@ SCREENS = (
     ("transactions", "transactions", "td", "Ongoing"), ("users", "users", "td", "SCRAM-SHA-512"), ("acls", "acls", "td", "User:alice"),
     ("quotas", "quotas", "td", "10 MiB/s"), ("log-dirs", "log-dirs", "td", "online"), ("tenants", "tenants", "td", "zenith"),
     ("tenant", "tenants/acme", "td", "max.topics"), ("schema", "schemas/refunds-value", "ins", "long"),
-    ("deletions", "deletions", "td", "invoices"),
+    ("deletions", "deletions", "td", "invoices"), ("connections", "connections", "td", "ANONYMOUS"), ("usage", "usage", "td", "acme"),
 )
 SICK_SCREENS = (("sick-overview", "overview", "dd", "Degraded"), ("sick-topics", "topics", "td", "≥"),
                 ("sick-topic", "topics/orders", "td", "offline"), ("sick-groups", "groups", "td", "≥"))
-NOT_IN_MANUAL = {"messages", "topic-traffic", "topic-groups", "sick-overview", "sick-topics", "sick-groups"}
+NOT_IN_MANUAL = {"connections", "usage", "messages", "topic-traffic", "topic-groups", "sick-overview", "sick-topics", "sick-groups"}
 
 
 def populate(api: ConsoleCluster, host: Host) -> None:
@@ -141,10 +141,9 @@ class LargeCluster(unittest.TestCase):
             browser.find("dd", "Healthy")
         self.use(name)
         too_wide = []
-        for width, theme in itertools.product((900, 1400), ("dark", "light")):
-            browser.emulate("setDeviceMetricsOverride", width=width, height=720, deviceScaleFactor=1, mobile=False)
+        for width, theme in itertools.product((390, 960, 1400), ("dark", "light")):
             browser.emulate("setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": theme}])
-            too_wide += [width] * browser.run(TOO_WIDE)
+            too_wide += browser.faults_of_layout(width)
             if ALL_SCREENSHOTS:
                 pathlib.Path(ALL_SCREENSHOTS, f"{name}-{width}-{theme}.webp").write_bytes(browser.screenshot())
             if SCREENSHOTS and width == 1400 and name not in NOT_IN_MANUAL and (theme == "light" or name == "overview"):

@@ -236,7 +236,9 @@ def run(folder: pathlib.Path, small_disk: pathlib.Path) -> None:
         prometheus.expect("TenantCertificateExpiresSoon")
         lose_store(cluster, prometheus, folder / "store")
         inject_faults(cluster, prometheus, proxy, small_disk, spare)
-        assert prometheus.fired == set(re.findall(r"alert: (?!Link)(\w+)", (FILES / "alerts.yml").read_text())), prometheus.fired
+        # links/monitoring_test.py and all_clears_test.py have the others.
+        wanted = re.findall(r"alert: (?!Link|ShareGroupStuck|TenantFull)(\w+)", (FILES / "alerts.yml").read_text())
+        assert prometheus.fired == set(wanted), prometheus.fired
         eventually("the node says so", lambda: get(f"http://127.0.0.1:{ports[2]}/healthz") == (503, "a log directory is offline\n"))
         eventually("the ISR has grown", lambda: scrape(ports[0]).total("kafka_server_replicamanager_isrexpands_total") > 0)
 

@@ -71,7 +71,7 @@ class PartialView(unittest.TestCase):
                 self.set_acls(CLUSTER, *acls)
                 self.expect_no_verdict()
         self.set_acls(every)
-        self.assertRegex(self.run_as_ops("cluster", "health")[1], "Healthy: unknown .* Offline, at least: 0")
+        self.assertRegex(self.run_as_ops("cluster", "health")[1], "Healthy: unknown .* Offline: unknown")
         self.set_acls(CLUSTER, every, ("ops", "deny", "Read", "topic:payroll"), ("other", "deny", "All", "topic:*"))
         self.expect_health()
 

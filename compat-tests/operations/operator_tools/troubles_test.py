@@ -33,7 +33,7 @@ class Commands(TroubleCase):
         health = result_of(first, "cluster", "health")
         self.assertEqual((health["is_healthy"], health["state"]), (False, "unknown"))
         warnings = " ".join(health["warnings"])
-        self.assertEqual(re.findall(r"troubles of broker (\d) are unknown", warnings), ["2", "3", "4"])
+        self.assertEqual(re.findall(r"Broker (\d) does not respond", warnings), ["2", "3", "4"])
         self.assertIn("troubles of broker 2 are unknown", result_of(first, "cluster", "wait", "--max-seconds", "1")["obstacle"])
         self.assertTrue(result_of(first, "cluster", "wait", "--ignore", "unknown")["is_healthy"])
 

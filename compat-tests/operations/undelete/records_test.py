@@ -100,7 +100,7 @@ class Records(Keeping):
         m.set_settings(side, m.TOPIC, "reset", SEGMENTED | {"retention.ms": "1"})
         logs.delete_records(side, "trimmed", 6)
         self.write("inherited", 3, age_days=2)
-        side.muir("config", "set", "--broker-defaults", f"log.retention.ms={DAY_MS}")
+        side.muir("config", "set", "--broker-defaults", f"log.retention.ms={DAY_MS}", "--yes")
         for name in "reset", "trimmed", "inherited":
             self.starts_at(name, 6)
             self.assertEqual(self.undeleted(name), expected(range(6)))
@@ -292,8 +292,8 @@ class Records(Keeping):
         m.becomes(lambda: side.stable_end("head"), 10)
         eventually("all records are only remote",
                    lambda: not any(path.stat().st_size for path in side.nodes[0].data.glob("acme_aes_*-0/*.log")))
-        side.muir("config", "set", "--topic", "acme_aes_time", "retention.ms=1")
-        side.muir("config", "set", "--topic", "acme_aes_size", "retention.bytes=0", "local.retention.bytes=0")
+        side.muir("config", "set", "--topic", "acme_aes_time", "retention.ms=1", "--yes")
+        side.muir("config", "set", "--topic", "acme_aes_size", "retention.bytes=0", "local.retention.bytes=0", "--yes")
         logs.delete_records(side, "head", 8)
         logs.delete_records(side, "purged", 6)
         for name in "time", "size":

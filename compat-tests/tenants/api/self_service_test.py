@@ -109,6 +109,28 @@ class OneBroker(unittest.TestCase):
             self.acme.must("PATCH", "quotas", {"entity": {"user": name}, "values": {"producer_byte_rate": None}})
         self.assertEqual([belongings(other, "private") for other in (self.operator, self.zenith)], before)
 
+    def test_a_tenant_gets_its_own_usage_and_not_that_of_an_earlier_one_of_its_name(self) -> None:
+        for count in 5, 1:
+            tenant = add_tenant(self.operator, "reused", {"max.topics": 7})
+            tenant.must("POST", "topics", {"name": "orders"})
+            for _ in range(count):
+                tenant.must("POST", "topics/orders/messages", {"value": "v" * 1000})
+            eventually("it is counted", lambda own=tenant, count=count: own.get("account")["usage"]["written.bytes"] > 1000 * count)
+            if count == 5:
+                self.operator.call("DELETE", "tenants/reused")
+                eventually("it is deleted", lambda: self.operator.call("GET", "tenants/reused")[0] == 404)
+        self.assertEqual(len(self.operator.get("usage", tenant="reused")["tenants"]), 2)
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            periods = list(pool.map(lambda _: tenant.call("GET", "account/usage"), range(4)))
+        self.assertLessEqual({status for status, _ in periods}, {200, 429})
+        self.assertEqual({tuple(one["usage"]["written.bytes"] // 1000 for one in period["tenants"])
+                          for status, period in periods if status == 200}, {(1,)})
+        account = tenant.get("account")
+        self.assertEqual(account["settings"], {"max.topics": "7"})
+        self.assertIn(("max.topics", 1, 7), [(one["key"], one["used"], one["limit"]) for one in account["limits"]])
+        self.operator.must("PUT", "tenants/reused/users/clerk", {"password": "p"})
+        self.assertEqual([self.login("clerk@reused", "p").call("GET", path)[0] for path in ("account", "account/usage")], [403, 403])
+
     def test_a_tenant_gets_the_traffic_of_its_topics_and_not_of_brokers(self) -> None:
         assert self.node.host
         self.zenith.must("POST", "topics", {"name": "rated"})

@@ -123,7 +123,7 @@ class TenantMetrics(unittest.TestCase):
         metrics = scrape(self.ports[0])
         self.assertEqual(metrics.value("muir_tenant_limit", tenant="acme", limit="max.topics"), 7)
         self.assertEqual(metrics.value("muir_tenant_state", tenant="idle", state="suspended"), 1)
-        self.assertEqual(metrics.text.count('tenant="idle"'), 17)
+        self.assertEqual(metrics.text.count('tenant="idle"'), 18)
         self.hosts[0].tenant("delete", "idle", "--yes")
         eventually("its series end", lambda: "idle" not in values_of(scrape(self.ports[0]), "tenant"))
 
