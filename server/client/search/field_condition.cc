@@ -8,10 +8,12 @@
 
 #include <boost/json/parse.hpp>
 #include <fmt/format.h>
+#include <re2/re2.h>
 
 #include "server/config/files/config_text.h"
 #include "wire/base/java_integer.h"
 #include "wire/base/text.h"
+#include "wire/codec/utf8.h"
 
 namespace muir::server {
 namespace {
@@ -101,6 +103,13 @@ ClientResult<FieldCondition> FieldCondition::parse(std::string_view text, bool i
   condition.value_ = quoted.value_or(text);
   if (ignores_case) condition.value_ = to_lower(condition.value_);
   condition.ignores_case_ = ignores_case;
+  if (ignores_case && !wire::is_ascii(condition.value_)) {
+    RE2::Options options(RE2::Quiet);
+    options.set_literal(true);
+    options.set_case_sensitive(false);
+    if (auto pattern = std::make_shared<const RE2>(condition.value_, options); pattern->ok())
+      condition.value_in_any_case_ = std::move(pattern);
+  }
   return condition;
 }
 
@@ -120,8 +129,23 @@ bool FieldCondition::read_step(std::string_view& text) {
   return !has_bracket || take_mark(text, ']');
 }
 
-// Removes one value from `json`, unless it matches.
-bool FieldCondition::search(std::string_view& json, std::size_t step) const {
+// An array has no names and equals no single value, so items.sku can only mean items[*].sku, and tags=red tags[*]=red.
+bool FieldCondition::looks_into_array(std::size_t step) const {
+  if (step == path_.size()) return has_value() && comparison_ != "~" && (is_quoted_ || !value_.starts_with('['));
+  return path_[step] && path_[step]->find_first_not_of("0123456789") != std::string::npos;
+}
+
+// Removes one value from `json`, unless it matches.  `is_element` limits the recursion in nested arrays.
+bool FieldCondition::search(std::string_view& json, std::size_t step, bool is_element) const {
+  skip_json_space(json);
+  if (json.starts_with('[') && !is_element && looks_into_array(step)) {
+    json.remove_prefix(1);
+    do {
+      if (search(json, step, true)) return true;
+    } while (take_mark(json, ','));
+    if (!take_mark(json, ']')) json = {};
+    return false;
+  }
   if (step == path_.size()) return accepts(take_json_value(json));
   const bool is_object = take_mark(json, '{');
   if (!is_object && !take_mark(json, '[')) {
@@ -151,7 +175,9 @@ bool FieldCondition::accepts(std::string_view token) const {
   std::string_view text = content.value_or(token);
   if (!content && token.find('\\') != std::string_view::npos) text = buffer = without_escapes(token);
   if (ignores_case_) text = buffer = to_lower(text);
-  if (comparison_ == "~") return contains_text(text, value_);
+  if (comparison_ == "~")
+    return value_in_any_case_ ? RE2::PartialMatch(text, *value_in_any_case_) : contains_text(text, value_);
+  if (value_in_any_case_ && RE2::FullMatch(text, *value_in_any_case_)) text = value_;
   const bool is_equality = comparison_ == "=" || comparison_ == "!=";
   // The strings "007" and "7" differ.  But decimals and Protobuf's long integers are strings, and have an order.
   const auto number = is_quoted_ || (content && is_equality) ? std::nullopt : number_in(value_);
@@ -192,6 +218,11 @@ bool FieldExpression::matches(std::string_view json) const {
   return std::ranges::any_of(alternatives_, [json](const auto& all) {
     return std::ranges::all_of(all, [json](const FieldCondition& one) { return one.matches(json); });
   });
+}
+
+bool FieldExpression::has_only_comparisons() const {
+  return std::ranges::all_of(alternatives_,
+                             [](const auto& all) { return std::ranges::all_of(all, &FieldCondition::has_value); });
 }
 
 std::string without_escapes(std::string_view text) {

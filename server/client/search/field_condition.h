@@ -1,11 +1,16 @@
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "server/client/connection/client_error.h"
+
+namespace re2 {
+class RE2;
+}  // namespace re2
 
 namespace muir::server {
 
@@ -15,7 +20,7 @@ class FieldCondition {
  public:
   static constexpr std::size_t kStepsMax = 32;
 
-  // With `ignores_case`, ASCII letters in values match in either case.
+  // With `ignores_case`, the letters of values match in either case.
   static ClientResult<FieldCondition> parse(std::string_view text, bool ignores_case);
 
   bool matches(std::string_view json) const { return search(json, 0); }
@@ -24,13 +29,15 @@ class FieldCondition {
 
  private:
   bool read_step(std::string_view& text);
-  bool search(std::string_view& json, std::size_t step) const;
+  bool search(std::string_view& json, std::size_t step, bool is_element = false) const;
+  bool looks_into_array(std::size_t step) const;
   bool accepts(std::string_view token) const;
 
   std::vector<std::optional<std::string>> path_;  // Names or indexes.  A step without a value matches all.
   std::string comparison_;                        // Empty: the field exists.
   std::string value_;
-  bool is_quoted_ = false;  // The value matches only strings.
+  std::shared_ptr<const re2::RE2> value_in_any_case_;  // Only if ignoring case needs more than ASCII.
+  bool is_quoted_ = false;                             // The value matches only strings.
   bool ignores_case_ = false;
 };
 
@@ -40,6 +47,7 @@ class FieldExpression {
   static ClientResult<FieldExpression> parse(std::string_view text, bool ignores_case);
 
   bool matches(std::string_view json) const;
+  bool has_only_comparisons() const;
 
  private:
   std::vector<std::vector<FieldCondition>> alternatives_;

@@ -14,7 +14,7 @@ TEST(FieldCondition, Matches) {
                            R"(["a.b"]=null)", "cafe=Zoë", "cafe~oë", "items[1].price=2.5", "items.*.price>=100",
                            "paid=true", "paid!=false", "day<2026-04", "*=true"})
     EXPECT_TRUE(FieldCondition::parse(text, false)->matches(kSearchedOrder)) << text;
-  EXPECT_TRUE(FieldCondition::parse("cafe=zOë", true)->matches(kSearchedOrder));
+  EXPECT_TRUE(FieldCondition::parse("cafe=zOË", true)->matches(kSearchedOrder));
 }
 
 TEST(FieldCondition, DoesNotMatch) {
@@ -22,6 +22,15 @@ TEST(FieldCondition, DoesNotMatch) {
        {"price", "id=9007199254740992", "code=7", "a.b", "none[0]", "none[*]", "cafe=zoë", "absent!=1",
         "items[0].price", "items[*].price>120", R"(paid="true")", "paid>0", "cafe>1", "id.x"})
     EXPECT_FALSE(FieldCondition::parse(text, false)->matches(kSearchedOrder)) << text;
+}
+
+TEST(FieldCondition, ANameOrAValueAppliesToEachElementOfAnArray) {
+  constexpr std::string_view kJson = R"({"a": [[], {"b": [1, 2]}, {"b": [], "c": 3}], "d": [[4]], "e": 5})";
+  for (const char* text : {"a.c", "a.b=2", "a.b>1", "a.b=[]", "a.b[0]=1", "d[0]=4", "*=5"})
+    EXPECT_TRUE(FieldCondition::parse(text, false)->matches(kJson)) << text;
+  for (const char* text : {"a.e", "a.b=3", "a.b[0]=2", "d=4", "a[1].c"})
+    EXPECT_FALSE(FieldCondition::parse(text, false)->matches(kJson)) << text;
+  EXPECT_FALSE(FieldCondition::parse("a=1", false)->matches(std::string(1'000'000, '[')));
 }
 
 TEST(FieldCondition, RejectsMalformedText) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include <fmt/format.h>
 #include <re2/re2.h>
@@ -25,6 +26,18 @@ ClientResult<std::unique_ptr<RE2>> compile_pattern(const std::string& pattern, b
   return client_error(fmt::format("{} is not valid: {}", is_literal ? "text" : "regex", compiled->error()));
 }
 
+// Copying from a table or a chat adds spaces, also those that do not break or have no width.
+std::string_view without_outer_spaces(std::string_view text) {
+  std::string_view inner = text;
+  for (std::size_t size = 0; std::exchange(size, inner.size()) != inner.size();) {
+    for (const std::string_view space : {" ", "\t", "\r", "\n", "\u00a0", "\u200b"}) {
+      if (inner.starts_with(space)) inner.remove_prefix(space.size());
+      if (inner.ends_with(space)) inner.remove_suffix(space.size());
+    }
+  }
+  return inner.empty() ? text : inner;
+}
+
 }  // namespace
 
 struct RecordFilter::Conditions {
@@ -38,6 +51,7 @@ struct RecordFilter::Conditions {
 
   FilterOptions options;
   std::unique_ptr<RE2> text_in_any_case;
+  std::optional<FieldExpression> text_as_field;
   std::unique_ptr<RE2> regex;
   std::optional<FieldExpression> field;
   bool in_key = false, in_value = false, in_headers = false;
@@ -66,6 +80,7 @@ struct RecordFilter::Conditions {
     std::string plain;
     for (int level = 0; level < 2 && (unmet.text || unmet.regex) && part.find('\\') != std::string_view::npos; ++level)
       search_text(part = plain = without_escapes(part), unmet);
+    if (unmet.text && text_as_field) unmet.text = !text_as_field->matches(json);
     if (unmet.field) unmet.field = !field->matches(json);
   }
 
@@ -93,8 +108,12 @@ ClientResult<RecordFilter> RecordFilter::create(const FilterOptions& options) {
       return client_error("in must be a list of key, value and headers");
     (part == "key" ? made->in_key : part == "value" ? made->in_value : made->in_headers) = true;
   }
+  made->options.text = without_outer_spaces(options.text);
+  if (auto parsed = FieldExpression::parse(made->options.text, options.ignores_case);
+      parsed && parsed->has_only_comparisons())
+    made->text_as_field = std::move(*parsed);
   if (!options.text.empty() && options.ignores_case) {
-    auto compiled = compile_pattern(options.text, true, true);
+    auto compiled = compile_pattern(made->options.text, true, true);
     if (!compiled) return compiled.error();
     made->text_in_any_case = std::move(*compiled);
   }

@@ -11,7 +11,7 @@ namespace muir::server {
 
 // The conditions of a search, as a user writes them.  A record must meet all that are not empty.
 struct FilterOptions {
-  std::string text;   // Is contained.
+  std::string text;   // Is contained, without the spaces around it.  Or it is a comparison that holds as a `field`.
   std::string regex;  // Matches a part.  The syntax is RE2's.
   std::string field;  // PATH, or PATH and one of = != < <= > >= ~ and a value: customer.tier=gold, items[*].price>9.5.
   std::string in;     // A list of key, value and headers.  Empty: all three.  A header is searched as NAME=VALUE.
