@@ -39,7 +39,6 @@ json::value data_of(wire::NullableBytes bytes, std::size_t bytes_max) {
 
 void MessagePage::add(std::int32_t partition, const wire::RecordView& record) {
   ++count_;
-  bytes_ += limits_.bytes_of(record);
   partitions_[partition].push_back(json::object{{"partition", partition},
                                                 {"offset", record.offset.value},
                                                 {"timestamp", record.timestamp},

@@ -23,7 +23,6 @@ class MessagePage {
   MessagePage(const PageLimits& limits, const RecordDecoder& decoder) : limits_(limits), decoder_(decoder) {}
 
   void add(std::int32_t partition, const wire::RecordView& record);
-  bool is_full() const { return count_ >= limits_.records_max || bytes_ >= limits_.bytes_max; }
   bool is_empty() const { return count_ == 0; }
 
   // Merges the partitions by timestamp, and keeps the order within each.
@@ -38,7 +37,6 @@ class MessagePage {
   PageLimits limits_;
   const RecordDecoder& decoder_;
   std::int64_t count_ = 0;
-  std::size_t bytes_ = 0;
   std::size_t decoded_bytes_ = 0;
   std::chrono::nanoseconds decoding_time_{};
   std::map<std::int32_t, std::deque<boost::json::object>> partitions_;

@@ -16,8 +16,6 @@ namespace {
 constexpr std::chrono::milliseconds kSearchStep{500};
 constexpr std::size_t kNamedPartitionsMax = 10;
 
-RangeReader::Deadline deadline_after(std::chrono::milliseconds time) { return std::chrono::steady_clock::now() + time; }
-
 std::string partition_names(std::span<const std::int32_t> all) {
   const auto named = all.first(std::min(all.size(), kNamedPartitionsMax));
   const std::string others = all.size() > named.size() ? fmt::format(" and {} more", all.size() - named.size()) : "";
@@ -25,6 +23,11 @@ std::string partition_names(std::span<const std::int32_t> all) {
 }
 
 bool is_time(const RangeBound& bound) { return bound.choice.kind == OffsetChoice::Kind::timestamp; }
+
+// Returns whether the query judges each record, so that a page may have to read much more than it shows.
+bool is_search(const MessageQuery& query) {
+  return !query.filter.is_empty() || is_time(query.from) || is_time(query.until);
+}
 
 // One request for messages.
 class MessageReading {
@@ -43,13 +46,10 @@ class MessageReading {
     std::iota(partitions.begin(), partitions.end(), query_.partition.value_or(0));
     // A record of the searched time can follow any later one.
     RangeBound until = query_.until;
-    if (!query_.filter.is_empty() && is_time(until)) until.choice = {OffsetChoice::Kind::end};
-    rest_ = spans_ = find_spans(reader_, partitions, query_.from, until);
-    if (!query_.filter.is_empty() && until.choice.kind == OffsetChoice::Kind::end) warn_of_open_transactions();
-    if (query_.filter.is_empty())
-      read_page();
-    else
-      search(filter);
+    if (is_time(until)) until.choice = {OffsetChoice::Kind::end};
+    spans_ = find_spans(reader_, partitions, query_.from, until);
+    warn_of_open_transactions(until.choice);
+    read_page(filter);
     const std::vector<ClientError> problems = grouped_problems();
     if (page_.is_empty() && !problems.empty() && reader_.problems().size() == partitions.size())
       return operation_error(problems.front());
@@ -61,29 +61,38 @@ class MessageReading {
   }
 
  private:
-  void read_page() {
-    PageSelection selection =
-        select_page(reader_, spans_, query_.takes_newest, query_.limits, deadline_after(kRetryMax));
-    const bool is_read = reader_.read(selection.selected, deadline_after(kRetryMax),
-                                      [&](std::int32_t index, const wire::RecordView& record) {
-                                        page_.add(index, record);
-                                        return RangeReader::Next::record;
-                                      });
+  void read_page(RecordFilter& filter) {
+    const auto is_wanted = [&](const wire::RecordView& record) {
+      return is_in_time(record) && filter.matches(record, decoder_);
+    };
+    PageSelection selection = select_page(
+        reader_, spans_,
+        {query_.limits, query_.takes_newest, is_wanted, is_search(query_) ? kSearchStep : kRetryMax, kRetryMax});
+    read_selection(reader_, selection, std::chrono::steady_clock::now() + kRetryMax,
+                   std::bind_front(&MessagePage::add, &page_));
     rest_ = std::move(selection.rest);
-    for (const auto& [index, unread] : selection.selected)
-      if (!unread.is_empty() && !query_.takes_newest) rest_[index].begin = unread.begin;
-    if (!selection.is_exact || !is_read)
+    for (const auto& [index, unread] : selection.offsets)
+      if (!unread.empty() && !query_.takes_newest) rest_[index].begin = *unread.begin();
+    if (!selection.is_exact)
       warnings_.emplace_back(
           "Reading took too long, so messages may be missing from this page. Choose one partition or a smaller range.");
+    if (is_search(query_)) describe_search(filter, selection.covered);
   }
 
-  // A search that continues has had this warning, and one that begins at the end waits for the transactions.
-  void warn_of_open_transactions() {
-    if (!query_.from.cursor.empty() || query_.from.choice.kind == OffsetChoice::Kind::end) return;
-    const std::vector<std::int32_t> open = reader_.find_open_transactions(spans_);
+  // A search that continues has had this warning, and one that begins at the end waits for the transactions.  A page
+  // without a search has it only if it names offsets that are hidden, as the link to one message does.
+  void warn_of_open_transactions(OffsetChoice until) {
+    using Kind = OffsetChoice::Kind;
+    if (!query_.from.cursor.empty() || query_.from.choice.kind == Kind::end) return;
+    OffsetSpans cut = spans_;
+    if (until.kind == Kind::offset)
+      std::erase_if(cut, [&](const auto& entry) { return entry.second.end >= until.value; });
+    else if (until.kind != Kind::end || !is_search(query_) || (query_.takes_newest && !query_.until.cursor.empty()))
+      return;
+    const std::vector<std::int32_t> open = reader_.find_open_transactions(cut);
     if (open.empty()) return;
-    warnings_.emplace_back(fmt::format("An open transaction hides the newest messages of {}: they were not searched.",
-                                       partition_names(open)));
+    warnings_.emplace_back(
+        fmt::format("An open transaction hides the newest messages of {} until it ends.", partition_names(open)));
   }
 
   bool is_in_time(const wire::RecordView& record) const {
@@ -91,16 +100,10 @@ class MessageReading {
            (!is_time(query_.until) || record.timestamp < query_.until.choice.value);
   }
 
-  void search(RecordFilter& filter) {
-    std::size_t records = 0, bytes = 0;
-    reader_.read(rest_, deadline_after(kSearchStep), [&](std::int32_t index, const wire::RecordView& record) {
-      ++records;
-      bytes += record.size_bytes;
-      if (is_in_time(record) && filter.matches(record, decoder_)) page_.add(index, record);
-      return page_.is_full() ? RangeReader::Next::stop : RangeReader::Next::record;
-    });
-    result_["searched"] =
-        json::object{{"offsets", count_offsets(spans_) - count_offsets(rest_)}, {"records", records}, {"bytes", bytes}};
+  void describe_search(const RecordFilter& filter, RecordAmount covered) {
+    result_["searched"] = json::object{{"offsets", count_offsets(spans_) - count_offsets(rest_)},
+                                       {"records", covered.records},
+                                       {"bytes", covered.bytes}};
     if (!filter.decoding_error().empty())
       warnings_.emplace_back("Some messages were searched without decoding: " + filter.decoding_error());
     if (filter.has_cut_record())
@@ -158,7 +161,7 @@ operations::JsonResult read_messages(ApiCall& call) {
   const MessageQuery query = MessageQuery::read(call.arguments);
   if (auto valid = call.arguments.finish(); !valid) return valid.error();
   std::shared_ptr<const void> turn;
-  if (!query.filter.is_empty() && call.settings.search_gate) {
+  if (is_search(query) && call.settings.search_gate) {
     turn = call.settings.search_gate->enter("");
     if (!turn)
       return operation_error(
@@ -166,7 +169,7 @@ operations::JsonResult read_messages(ApiCall& call) {
   }
   auto filter = RecordFilter::create(query.filter);
   if (!filter) return operations::invalid_argument(filter.error().message);
-  if (!query.filter.is_empty()) stand_back();  // The thread ends with its HTTP connection.
+  if (is_search(query)) stand_back();  // The thread ends with its HTTP connection.
   return MessageReading(call, query).run(*filter);
 }
 

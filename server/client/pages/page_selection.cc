@@ -2,53 +2,59 @@
 
 #include <algorithm>
 #include <list>
-#include <set>
 
 namespace muir::server {
 namespace {
 
+using std::chrono::steady_clock;
+using Next = RangeReader::Next;
+
 constexpr std::int64_t kFirstWindow = 4, kWindowMax = std::int64_t{1} << 61;
 
-// Merges the partitions from one end.  It reads a few records of each, and more only where the page takes them all.
+// Merges the partitions from one end.  It finds a few wanted records of each, and more only where the page takes them
+// all.  A partition without a wanted record is read only until it has passed the time of the page's next record.
 class PartitionMerge {
  public:
-  PartitionMerge(RangeReader& reader, bool takes_newest, const PageLimits& limits, RangeReader::Deadline deadline)
-      : reader_(reader), takes_newest_(takes_newest), limits_(limits), deadline_(deadline) {}
+  PartitionMerge(RangeReader& reader, const OffsetSpans& spans, const PageRequest& request)
+      : reader_(reader), request_(request), takes_newest_(request.takes_newest) {
+    for (const auto& [index, span] : spans) lanes_[index] = {.unread = span, .size = span.end - span.begin};
+  }
 
-  PageSelection select(const OffsetSpans& spans) {
-    std::vector<std::int32_t> changed;
-    for (const auto& [index, span] : spans) {
-      lanes_[index].unread = span;
-      changed.push_back(index);
-    }
+  PageSelection select() {
     std::size_t bytes = 0;
-    for (std::int64_t count = 0; count < limits_.records_max && bytes < limits_.bytes_max; ++count) {
-      find_heads(changed);
-      if (heads_.empty()) break;
-      const std::int32_t index =
-          heads_.extract(takes_newest_ ? std::prev(heads_.end()) : heads_.begin()).value().second;
-      const Stamp taken = lanes_[index].stamps.front();
-      lanes_[index].stamps.pop_front();
-      OffsetSpan& span = page_.selected.emplace(index, OffsetSpan{taken.offset, 0}).first->second;
-      span = {std::min(span.begin, taken.offset), std::max(span.end, taken.offset + 1)};
-      bytes += taken.bytes;
-      changed = {index};
+    for (std::int64_t count = 0; count < request_.limits.records_max && bytes < request_.limits.bytes_max; ++count) {
+      if (!find_head()) break;
+      const std::int32_t index = takes_newest_ ? ~head_->second : head_->second;
+      std::list<Stamp>& stamps = lanes_[index].stamps;
+      page_.offsets[index].insert(stamps.front().offset);
+      bytes += stamps.front().bytes;
+      stamps.pop_front();
     }
-    for (const auto& [index, lane] : lanes_) page_.rest[index] = rest_of(lane);
+    for (const auto& [index, lane] : lanes_) {
+      page_.rest[index] = rest_of(lane);
+      const RecordAmount covered = lane.stamps.empty() ? lane.read : lane.stamps.front().read_before;
+      page_.covered = {page_.covered.records + covered.records, page_.covered.bytes + covered.bytes};
+    }
     return std::move(page_);
   }
 
  private:
+  using Rank = std::pair<std::int64_t, std::int32_t>;  // The page takes the lowest first.
+
   struct Stamp {
     std::int64_t offset;
-    std::int64_t timestamp;
+    Rank rank;
     std::size_t bytes;
+    RecordAmount read_before;
   };
 
   struct Lane {
-    std::list<Stamp> stamps;  // In the order in which the page takes them.
+    std::list<Stamp> stamps;  // The wanted records, in the order in which the page takes them.
     OffsetSpan unread;
-    std::int64_t window = kFirstWindow;  // The next read has so many offsets backwards, or records forwards.
+    std::int64_t size = 0;               // Of the given span.
+    std::int64_t window = kFirstWindow;  // The next read has so many offsets backwards, or wanted records forwards.
+    std::optional<Rank> reached;         // Of the last record that was read forwards.
+    RecordAmount read;
   };
 
   OffsetSpan rest_of(const Lane& lane) const {
@@ -57,52 +63,83 @@ class PartitionMerge {
     return takes_newest_ ? OffsetSpan{lane.unread.begin, next + 1} : OffsetSpan{next, lane.unread.end};
   }
 
-  void find_heads(const std::vector<std::int32_t>& partitions) {
-    while (page_.is_exact) {
+  bool has_advanced() const {
+    return std::ranges::any_of(lanes_, [this](const auto& entry) {
+      const OffsetSpan rest = rest_of(entry.second);
+      return rest.end - rest.begin < entry.second.size;
+    });
+  }
+
+  // Returns whether the lane may have a wanted record that comes before the head.
+  bool is_behind(const Lane& lane) const { return lane.stamps.empty() && (!head_ || lane.reached <= head_); }
+
+  void compare_with_head(const Lane& lane) {
+    if (!lane.stamps.empty() && (!head_ || lane.stamps.front().rank < *head_)) head_ = lane.stamps.front().rank;
+  }
+
+  // Returns false if the page ends here.
+  bool find_head() {
+    for (;;) {
+      head_.reset();
+      for (const auto& [index, lane] : lanes_) compare_with_head(lane);
       OffsetSpans windows;
-      for (const std::int32_t index : partitions) {
-        const Lane& lane = lanes_[index];
-        if (!lane.stamps.empty() || lane.unread.is_empty() || reader_.problems().contains(index)) continue;
+      for (const auto& [index, lane] : lanes_) {
+        if (!is_behind(lane) || lane.unread.is_empty() || reader_.problems().contains(index)) continue;
         windows[index] = lane.unread;
         if (takes_newest_) windows[index].begin = std::max(lane.unread.begin, lane.unread.end - lane.window);
       }
-      if (windows.empty()) break;
-      read_windows(windows);
+      if (windows.empty() || !page_.is_exact) return head_.has_value();
+      if (steady_clock::now() < step_end_)
+        read_windows(windows);
+      else if (step_end_ < deadline_ && has_advanced())
+        return false;
+      else if (step_end_ < deadline_)
+        step_end_ = std::min(step_end_ + request_.step, deadline_);
+      else
+        page_.is_exact = false;
     }
-    for (const std::int32_t index : partitions)
-      if (const Lane& lane = lanes_[index]; !lane.stamps.empty()) heads_.emplace(lane.stamps.front().timestamp, index);
   }
 
   void read_windows(const OffsetSpans& windows) {
     OffsetSpans left = windows;
-    page_.is_exact = reader_.read(left, deadline_, std::bind_front(&PartitionMerge::add_stamp, this));
+    reader_.read(left, step_end_, std::bind_front(&PartitionMerge::visit, this));
     for (const auto& [index, window] : windows) {
       Lane& lane = lanes_[index];
-      lane.window = std::min(2 * lane.window, kWindowMax);
       if (!takes_newest_)
         lane.unread = left[index];
       else if (!left[index].is_empty())
         lane.stamps.clear();  // Newer records were not read.
       else
-        lane.unread.end = std::ssize(lane.stamps) == limits_.records_max ? lane.stamps.back().offset : window.begin;
+        lane.unread.end = is_full(lane) ? lane.stamps.back().offset : window.begin;
+      if (!takes_newest_ || left[index].is_empty()) lane.window = std::min(2 * lane.window, kWindowMax);
     }
   }
 
-  RangeReader::Next add_stamp(std::int32_t index, const wire::RecordView& record) {
+  bool is_full(const Lane& lane) const { return std::ssize(lane.stamps) == request_.limits.records_max; }
+
+  Next visit(std::int32_t index, const wire::RecordView& record) {
     Lane& lane = lanes_[index];
-    lane.stamps.insert(takes_newest_ ? lane.stamps.begin() : lane.stamps.end(),
-                       Stamp{record.offset.value, record.timestamp, limits_.bytes_of(record)});
-    if (takes_newest_ && std::ssize(lane.stamps) > limits_.records_max) lane.stamps.pop_back();
-    return takes_newest_ || std::ssize(lane.stamps) < lane.window ? RangeReader::Next::record
-                                                                  : RangeReader::Next::partition;
+    const Rank rank = takes_newest_ ? Rank(~record.timestamp, ~index) : Rank(record.timestamp, index);
+    if (request_.is_wanted(record)) {
+      if (is_full(lane)) lane.stamps.pop_back();
+      lane.stamps.insert(takes_newest_ ? lane.stamps.begin() : lane.stamps.end(),
+                         Stamp{record.offset.value, rank, request_.limits.bytes_of(record), lane.read});
+    }
+    lane.read = {lane.read.records + 1, lane.read.bytes + record.size_bytes};
+    if (takes_newest_) return Next::record;
+    lane.reached = rank;
+    compare_with_head(lane);
+    if (is_full(lane) || std::ssize(lane.stamps) == lane.window) return Next::partition;
+    return is_behind(lane) ? Next::record : Next::fetched;
   }
 
   RangeReader& reader_;
+  const PageRequest& request_;
   bool takes_newest_;
-  PageLimits limits_;
-  RangeReader::Deadline deadline_;
+  RangeReader::Deadline step_end_ = steady_clock::now() + request_.step;
+  RangeReader::Deadline deadline_ = step_end_ - request_.step + request_.time_max;
   std::map<std::int32_t, Lane> lanes_;
-  std::set<std::pair<std::int64_t, std::int32_t>> heads_;  // The first timestamp of each lane, and its partition.
+  std::optional<Rank> head_;  // The lowest rank among the first stamps of the lanes.
   PageSelection page_;
 };
 
@@ -116,9 +153,28 @@ std::size_t PageLimits::bytes_of(const wire::RecordView& record) const {
   return bytes;
 }
 
-PageSelection select_page(RangeReader& reader, const OffsetSpans& spans, bool takes_newest, const PageLimits& limits,
-                          RangeReader::Deadline deadline) {
-  return PartitionMerge(reader, takes_newest, limits, deadline).select(spans);
+PageSelection select_page(RangeReader& reader, const OffsetSpans& spans, const PageRequest& request) {
+  return PartitionMerge(reader, spans, request).select();
+}
+
+// Each round begins at the next selected offset, because the matches of a search can be far apart.
+void read_selection(RangeReader& reader, PageSelection& selection, RangeReader::Deadline deadline,
+                    const std::function<void(std::int32_t, const wire::RecordView&)>& add) {
+  for (bool is_in_time = true;;) {
+    OffsetSpans spans;
+    for (const auto& [index, offsets] : selection.offsets)
+      if (!offsets.empty() && !reader.problems().contains(index))
+        spans[index] = {*offsets.begin(), *offsets.rbegin() + 1};
+    if (spans.empty()) return;
+    if (!is_in_time) break;
+    is_in_time = reader.read(spans, deadline, [&](std::int32_t index, const wire::RecordView& record) {
+      if (selection.offsets[index].contains(record.offset.value)) add(index, record);
+      return Next::fetched;
+    });
+    for (const auto& [index, span] : spans)
+      std::erase_if(selection.offsets[index], [&span](std::int64_t offset) { return offset < span.begin; });
+  }
+  selection.is_exact = false;
 }
 
 }  // namespace muir::server

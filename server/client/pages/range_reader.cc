@@ -104,7 +104,8 @@ ByPartition RangeReader::list_offsets(const std::vector<std::int32_t>& partition
         for (const auto& found : topic.partitions) {
           if (!codes.contains(found.partition_index)) continue;
           codes[found.partition_index] = found.error_code;
-          if (found.error_code == ErrorCode::NONE) offsets[found.partition_index] = found.offset;
+          if (found.error_code == ErrorCode::NONE)
+            offsets[found.partition_index] = timestamp == kLargestTimestamp ? found.timestamp : found.offset;
         }
       }
       for (const auto& [index, code] : codes)
@@ -180,17 +181,18 @@ void RangeReader::take(const wire::FetchResponse::PartitionData& data, Reading& 
   std::vector<FetchedRecords::Aborted> aborted;
   if (data.aborted_transactions)
     for (const auto& one : *data.aborted_transactions) aborted.push_back({one.producer_id, one.first_offset});
+  Next next = Next::record;
   const auto wants_more =
       records_.read(data.records.bytes, std::move(aborted), position, [&](const wire::RecordView& record) {
         if (record.offset.value >= span.end) return false;
-        const Next next = reading.visit(index, record);
+        next = reading.visit(index, record);
         reading.is_stopped = next == Next::stop || reading.is_late();
-        return next == Next::record && !reading.is_stopped && position < span.end;
+        return next != Next::partition && !reading.is_stopped && position < span.end;
       });
   (position > span.begin ? reading.has_advanced : reading.has_starved) = true;
   span.begin = std::min(position, span.end);
   if (!wants_more && !span.is_empty()) problems_.emplace(index, wants_more.error());
-  if (!wants_more || !*wants_more || span.is_empty()) reading.wanted.erase(index);
+  if (!wants_more || !*wants_more || next == Next::fetched || span.is_empty()) reading.wanted.erase(index);
 }
 
 }  // namespace muir::server

@@ -31,11 +31,13 @@ using OffsetSpans = std::map<std::int32_t, OffsetSpan>;  // By partition.
 class RangeReader {
  public:
   using Deadline = std::chrono::steady_clock::time_point;
-  enum class Next { record, partition, stop };
+  // With `fetched`, the visitor gets only those further records of the partition that are already fetched.
+  enum class Next { record, fetched, partition, stop };
   // The record counts as read, whatever the result is.
   using Visitor = std::function<Next(std::int32_t partition, const wire::RecordView& record)>;
 
   static constexpr std::size_t kBatchBytesMax = 32 << 20;  // After decompression.
+  static constexpr std::int64_t kLargestTimestamp = -3;    // KIP-734.
   static constexpr std::chrono::seconds kLeaderResponseMax{10};
 
   // `cluster` outlives the reader.
@@ -47,7 +49,8 @@ class RangeReader {
   operations::OperationResult<> look_up();
   std::int32_t partition_count() const { return static_cast<std::int32_t>(leaders_.size()); }
 
-  // Returns the first offset at or after `timestamp` in each healthy partition, or -1 if there is none.
+  // Returns the first offset at or after `timestamp` in each healthy partition, or -1 if there is none.  For
+  // kLargestTimestamp it returns the largest time instead.
   ByPartition list_offsets(const std::vector<std::int32_t>& partitions, std::int64_t timestamp,
                            bool reads_uncommitted = false);
 

@@ -19,8 +19,14 @@ ByPartition find_bound(RangeReader& reader, const OffsetSpans& logs, const Range
     const bool is_new = offsets.emplace(index, chosen_offset(bound.choice, log)).second;
     if (is_new && bound.choice.kind == OffsetChoice::Kind::timestamp && !log.is_empty()) by_time.push_back(index);
   }
-  for (const auto& [index, offset] : reader.list_offsets(by_time, bound.choice.value))
+  // A broker also finds nothing if the first record of that time is deleted and its segment is still there.
+  std::vector<std::int32_t> doubtful;
+  for (const auto& [index, offset] : reader.list_offsets(by_time, bound.choice.value, true)) {
     if (offset >= 0) offsets[index] = offset;
+    if (offset < 0 && logs.at(index).begin > 0) doubtful.push_back(index);
+  }
+  for (const auto& [index, largest] : reader.list_offsets(doubtful, RangeReader::kLargestTimestamp, true))
+    if (largest >= bound.choice.value) offsets[index] = logs.at(index).begin;
   return offsets;
 }
 
