@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "server/cli/command_line/printable_text.h"
+#include "server/cli/commands/terminal.h"
 #include "server/cli/records/buffered_output.h"
 #include "server/cli/records/consumed_topics.h"
 #include "server/cli/records/record_printer.h"
@@ -43,6 +44,31 @@ void stop_on_signals() {
   action.sa_handler = begin_to_stop;
   for (const int signal : {SIGINT, SIGTERM, SIGHUP}) ::sigaction(signal, &action, nullptr);
 }
+
+// Says how much a search has left to read.  A terminal gets a line that changes, and a file gets one every few seconds.
+class SearchProgress {
+ public:
+  void set(std::uint64_t found, std::int64_t offsets_left) {
+    if (offsets_left == 0) return line_.reset();
+    const std::string text = fmt::format("Searching: {} found, {} offsets left", found, offsets_left);
+    (line_ ? *line_ : line_.emplace()).set(text);
+    if (system_clock().now() < next_notice_ || ::isatty(STDERR_FILENO) == 1) return;
+    print_notice("muir consume", text);
+    next_notice_ = system_clock().now() + kNoticeInterval;
+  }
+
+  // Erases the line if records are about to be printed into it.
+  void before_output() {
+    if (line_ && is_output_on_terminal_) line_.reset();
+  }
+
+ private:
+  static constexpr std::chrono::seconds kNoticeInterval{5};
+
+  std::optional<ProgressLine> line_;
+  Instant next_notice_ = system_clock().now() + kNoticeInterval;
+  bool is_output_on_terminal_ = ::isatty(STDOUT_FILENO) == 1;
+};
 
 }  // namespace
 
@@ -204,6 +230,8 @@ ClientResult<> ConsumeCommand::Options::read(ConsumedTopics& topics, RecordPrint
   BufferedOutput output;
   Instant last_record = system_clock().now();
   std::optional<ClientError> failure;
+  const bool reports_search = !transfer.is_quiet && (!print.filter.is_empty() || !since.empty() || !until.empty());
+  SearchProgress progress;
   const auto show = [&](const RecordOrigin& origin, const wire::RecordView& record) {
     const auto printed = printer.print(origin, record, output.text());
     if (printed)
@@ -212,6 +240,7 @@ ClientResult<> ConsumeCommand::Options::read(ConsumedTopics& topics, RecordPrint
       print_notice("muir consume", printed.error().message);
     else
       failure = printed.error();
+    if (!output.text().empty()) progress.before_output();
     return count < transfer.count_max() && !failure && !is_interrupted &&
            (is_unbuffered ? output.flush() : output.flush_if_large()).has_value();
   };
@@ -221,6 +250,8 @@ ClientResult<> ConsumeCommand::Options::read(ConsumedTopics& topics, RecordPrint
     if (auto written = output.flush(); !written) return written;
     if (failure) return *failure;
     if (!has_more) return has_more.error();
+    if (reports_search) progress.set(count, *has_more ? topics.offsets_left() : 0);
+    if (reports_search && !*has_more) topics.warn_of_open_transactions();
     const Instant now = system_clock().now();
     if (count > before) last_record = now;
     if (!*has_more || (idle_ms > 0 && (now - last_record) / std::chrono::milliseconds{1} >= idle_ms)) break;

@@ -151,6 +151,22 @@ ClientResult<> ConsumedTopics::check_problems() {
   return {};
 }
 
+std::int64_t ConsumedTopics::offsets_left() const {
+  std::int64_t count = 0;
+  for (const Topic& topic : topics_) count += topic.reader.offsets_left();
+  return count;
+}
+
+void ConsumedTopics::warn_of_open_transactions() const {
+  for (const Topic& topic : topics_) {
+    const std::vector<std::int32_t> held = topic.reader.held_partitions();
+    if (held.empty()) continue;
+    print_notice("muir consume",
+                 fmt::format("an open transaction hides the newest records of partition{} {} until it ends (topic {})",
+                             held.size() > 1 ? "s" : "", fmt::join(held, ", "), topic.client.topic()));
+  }
+}
+
 ClientResult<> ConsumedTopics::close() {
   if (!member_) return {};
   const auto committed = member_->commit(positions());

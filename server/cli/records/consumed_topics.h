@@ -36,6 +36,11 @@ class ConsumedTopics {
   // more to read.  Fails if only partitions remain that have failed for too long.
   ClientResult<bool> poll(const Consumer& consume);
 
+  std::int64_t offsets_left() const;
+
+  // Prints a notice for each topic whose reading has ended before an open transaction.
+  void warn_of_open_transactions() const;
+
   // Commits the offsets, and leaves the group.
   ClientResult<> close();
 

@@ -16,7 +16,7 @@ namespace {
 using std::chrono::steady_clock;
 using wire::ErrorCode;
 
-constexpr std::int64_t kLatest = -1, kEarliest = -2;
+constexpr std::int64_t kLatest = -1, kEarliest = -2, kLargestTime = -3;
 constexpr std::int8_t kReadUncommitted = 0, kReadCommitted = 1;
 constexpr std::int32_t kPartitionBytes = 1 << 20;
 constexpr std::int32_t kFetchedBytesMax = 50 << 20;
@@ -50,6 +50,25 @@ TopicReader::Offsets TopicReader::positions() const {
   for (const auto& [index, partition] : partitions_)
     if (partition.step != Step::find_start) offsets[index] = partition.position;
   return offsets;
+}
+
+std::int64_t TopicReader::offsets_left() const {
+  std::int64_t count = 0;
+  for (const auto& [index, partition] : partitions_) {
+    const std::int64_t end = std::min(partition.readable_end, options_.end_offset.value_or(INT64_MAX));
+    count += std::max<std::int64_t>(end - partition.position, 0);
+  }
+  return count;
+}
+
+std::vector<std::int32_t> TopicReader::held_partitions() const {
+  std::vector<std::int32_t> held = partitions_at(Step::finished);
+  std::erase_if(held, [this](std::int32_t index) {
+    const Partition& partition = partitions_.at(index);
+    return partition.readable_end >= std::min(partition.high_watermark, options_.end_offset.value_or(INT64_MAX)) ||
+           partition.position >= partition.high_watermark;
+  });
+  return held;
 }
 
 bool TopicReader::is_finished() const { return partitions_at(Step::finished).size() == partitions_.size(); }
@@ -87,14 +106,36 @@ ClientResult<> TopicReader::find_starts() {
   // These offsets also apply if no record is that new, or if the partition has fewer records.
   const auto bounds = list_offsets(partitions, is_by_time || start_.kind == Kind::end ? kLatest : kEarliest);
   if (!bounds) return bounds.error();
-  const auto found = is_by_time || is_relative ? list_offsets(partitions, is_by_time ? start_.value : kLatest) : bounds;
+  auto found = is_by_time || is_relative ? list_offsets(partitions, is_by_time ? start_.value : kLatest) : bounds;
   if (!found) return found.error();
+  if (options_.skips_before)
+    if (auto checked = find_deleted_starts(*found); !checked) return checked;
   for (const auto& [index, offset] : *found) {
     if (!bounds->contains(index)) continue;
     const std::int64_t bound = bounds->at(index);
     partitions_[index] = {Step::fetch, offset < 0    ? bound
                                        : is_relative ? std::max(offset - start_.value, bound)
                                                      : offset};
+  }
+  return {};
+}
+
+// A broker also finds no offset for a time if the first record of that time is deleted and its segment is still there.
+// Such a partition is read from its beginning.  One with a problem is removed from `found`, and is tried again.
+ClientResult<> TopicReader::find_deleted_starts(Offsets& found) {
+  std::vector<std::int32_t> doubtful;
+  for (const auto& [index, offset] : found)
+    if (offset < 0) doubtful.push_back(index);
+  const auto begins = list_offsets(doubtful, kEarliest);
+  if (!begins) return begins.error();
+  std::erase_if(doubtful, [&](std::int32_t index) { return begins->contains(index) && begins->at(index) == 0; });
+  const auto largest = list_offsets(doubtful, kLargestTime);
+  if (!largest) return largest.error();
+  for (const std::int32_t index : doubtful) {
+    if (!begins->contains(index) || !largest->contains(index))
+      found.erase(index);
+    else if (largest->at(index) >= start_.value)
+      found[index] = begins->at(index);
   }
   return {};
 }
@@ -139,11 +180,13 @@ ClientResult<> TopicReader::note_error(std::int32_t partition, ErrorCode error) 
 
 ClientResult<TopicReader::Offsets> TopicReader::list_offsets(const std::vector<std::int32_t>& partitions,
                                                              std::int64_t timestamp) {
+  // The first or the latest record of a range of time may be behind an open transaction.
+  const bool is_for_skipping = options_.skips_before && timestamp != kLatest;
   Offsets offsets;
   for (const auto& [leader, indexes] : topic_.ready(partitions)) {
     wire::ListOffsetsRequest request;
     request.replica_id = -1;
-    request.isolation_level = options_.reads_uncommitted ? kReadUncommitted : kReadCommitted;
+    request.isolation_level = options_.reads_uncommitted || is_for_skipping ? kReadUncommitted : kReadCommitted;
     auto& topic = request.topics.emplace_back();
     topic.name = topic_.topic();
     for (const std::int32_t index : indexes)
@@ -157,7 +200,7 @@ ClientResult<TopicReader::Offsets> TopicReader::list_offsets(const std::vector<s
       for (const auto& partition : of_topic.partitions) {
         if (!std::ranges::binary_search(indexes, partition.partition_index)) continue;
         if (partition.error_code == ErrorCode::NONE)
-          offsets[partition.partition_index] = partition.offset;
+          offsets[partition.partition_index] = timestamp == kLargestTime ? partition.timestamp : partition.offset;
         else if (const auto noted = note_error(partition.partition_index, partition.error_code); !noted)
           return noted.error();
       }
@@ -237,8 +280,9 @@ ClientResult<bool> TopicReader::take(const wire::FetchResponse::PartitionData& d
     return true;
   }
   const bool has_stable_end = data.last_stable_offset >= 0 && !options_.reads_uncommitted;
-  const std::int64_t end = partition.end.value_or(has_stable_end ? data.last_stable_offset : data.high_watermark);
-  if (options_.stops_at_end && partition.position >= end)
+  partition.readable_end = has_stable_end ? data.last_stable_offset : data.high_watermark;
+  partition.high_watermark = data.high_watermark;
+  if (options_.stops_at_end && partition.position >= partition.end.value_or(partition.readable_end))
     partition.step = partition.end ? Step::finished : Step::find_end;
   return wants_more;
 }

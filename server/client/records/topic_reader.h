@@ -48,6 +48,11 @@ class TopicReader {
   // Returns the offset of the next record of each partition whose start is known.
   Offsets positions() const;
 
+  // Returns how many offsets follow the positions, according to the last responses.
+  std::int64_t offsets_left() const;
+  // Returns the partitions that were finished before an open transaction.
+  std::vector<std::int32_t> held_partitions() const;
+
   wire::TimestampType timestamp_type() const { return records_.timestamp_type(); }  // For the consumer's record.
   bool is_finished() const;
   bool has_healthy_partition() const;  // Counts only the unfinished ones.
@@ -59,14 +64,16 @@ class TopicReader {
     Step step = Step::find_start;
     std::int64_t position = 0;
     std::optional<std::int64_t> end;
+    std::int64_t readable_end = 0, high_watermark = 0;  // In the last response.
   };
 
   std::vector<std::int32_t> partitions_at(Step step) const;
   ClientResult<> find_starts();
+  ClientResult<> find_deleted_starts(Offsets& found);
   ClientResult<> find_ends();
   ClientResult<> return_to_log();
   // `timestamp` is -1 for the end and -2 for the beginning.  Returns -1 for a partition without a record that new.
-  // Leaves out the partitions that have a problem.
+  // For -3 it returns the largest time instead of an offset.  Leaves out the partitions that have a problem.
   ClientResult<Offsets> list_offsets(const std::vector<std::int32_t>& partitions, std::int64_t timestamp);
   ClientResult<> note_error(std::int32_t partition, wire::ErrorCode error);
   wire::FetchRequest request_for(const std::vector<std::int32_t>& partitions) const;
