@@ -21,7 +21,7 @@ from harness.console_node import BEYOND_DOUBLE, MARKUP, WRITABLE, ConsoleNode
 from harness.polling import eventually
 from harness.record_batch import record_batch
 from harness.test_cache import python_environment, step
-from operations.console.browser import DIRECT, ENTER, Browser, wait_for
+from operations.console.browser import DIRECT, ENTER, TOO_WIDE, Browser, wait_for
 
 IN_MANUAL = ("search-1400-light", "avro-900-dark")
 SERIALIZERS = pathlib.Path(__file__).resolve().parent / "serializers"
@@ -32,6 +32,16 @@ HOLD_REQUESTS = """const real = fetch;
         window.fetch = (...later) => (requests++, real(...later));
         resolve(real(...all).finally(() => { window.hasResponse = true; }));
     }; });"""
+
+# Returns the words of the list that lie on more than one line.
+BROKEN_WORDS = r"""const texts = document.createTreeWalker(document.querySelector("table.messages"), NodeFilter.SHOW_TEXT), broken = [];
+    while (texts.nextNode()) for (const word of texts.currentNode.data.matchAll(/\w+/g)) {
+        const range = new Range();
+        range.setStart(texts.currentNode, word.index);
+        range.setEnd(texts.currentNode, word.index + word[0].length);
+        if (new Set([...range.getClientRects()].map((box) => box.top)).size > 1) broken.push(word[0]);
+    }
+    return broken;"""
 
 
 def responds(url: str) -> bool:
@@ -223,6 +233,52 @@ class Messages(unittest.TestCase):
         self.browser.find("p", "New messages appear")
         self.node.produce("logs", 0, [b"info", b"new error"])
         self.assertEqual(wait_for("a row", lambda: self.browser.texts("summary")), ["new error"])
+
+    def test_the_tail_shows_a_whole_burst(self) -> None:
+        self.node.create_topic("bursts")
+        self.open("bursts")
+        self.browser.click("button", "Live tail")
+        self.browser.find("p", "New messages appear")
+        self.node.produce("bursts", 0, [b"%d" % number for number in range(120)])
+        self.assertEqual(wait_for("rows", lambda: self.browser.texts("summary")), [str(number) for number in reversed(range(120))])
+
+    def test_an_empty_form_produces_nothing(self) -> None:
+        self.node.create_topic("blank")
+        self.open("blank")
+        self.browser.click("button", "Produce")
+        self.browser.click("dialog button", "Produce")
+        self.browser.find("dialog .error", "key or value is required")
+        self.assertEqual(["400" in error for error in self.browser.errors()], [True])
+        self.browser.fill("dialog [name=key]", "ann")
+        self.browser.click("dialog button", "Produce")
+        self.browser.find("#notice", "Wrote offset 0")
+        self.browser.find("summary", "empty")
+
+    def test_a_range_of_time_is_read_and_exported_whole(self) -> None:
+        self.node.create_topic("recent", 2)
+        now = int(time.time() * 1000)
+        for number in range(120):
+            self.node.produce("recent", number // 2 % 2, [b"%d" % number], now - (number % 2) * 7_200_000 - 1000 + number)
+        self.open("recent")
+        self.browser.click("option", "1 hour ago")
+        self.browser.click("form button", "Read")
+        wait_for("the first page", lambda: self.browser.texts("summary") == [str(number) for number in range(0, 100, 2)])
+        rows = csv.DictReader(io.StringIO(self.downloaded("Export CSV", "recent.csv").decode("utf-8-sig")))
+        self.assertEqual([row["value"] for row in rows], [str(number) for number in range(0, 120, 2)])
+
+    def test_narrow_windows_break_no_word_and_do_not_scroll_sideways(self) -> None:
+        self.node.create_topic("narrow", 12)
+        self.node.must("POST", "topics/narrow/messages", {
+            "partition": 11, "key": "customers records international", "headers": [{"key": "traceparent", "value": "sampled"}],
+            "value": json.dumps({"description": "several unremarkable records of international customers " * 5})})
+        self.open("narrow")
+        self.browser.click("[name=from] option", "Time")
+        self.browser.click("summary")
+        self.browser.find("pre", "unremarkable")
+        for width in (390, 960):
+            self.browser.emulate("setDeviceMetricsOverride", width=width, height=860, deviceScaleFactor=1, mobile=False)
+            self.assertEqual((self.browser.run(TOO_WIDE), self.browser.run(BROKEN_WORDS)), (0, []), width)
+            self.assertGreater(self.browser.run("return document.querySelector('summary').offsetWidth"), 250, width)
 
 
 if __name__ == "__main__":

@@ -6,13 +6,17 @@ import base64
 import concurrent.futures
 import contextlib
 import json
+import os
+import pty
 import random
+import select
 import subprocess
 import tempfile
 import unittest
 import uuid
 from typing import Any
 
+from harness.broker_process import muir_program
 from harness.commands import must_muir
 from harness.console_node import AUTHORIZER, WRITABLE, Console, ConsoleNode
 from harness.fake_registry import FakeRegistry, framed
@@ -104,6 +108,15 @@ class Pages(unittest.TestCase):
         states = decoded(node, "__transaction_state", field="data.transactionStatus=CompleteAbort")
         self.assertEqual({state["type"] for state in states}, {"TransactionLogValue"})
 
+    def test_a_page_judges_each_record_by_its_time(self) -> None:
+        node.create_topic("unordered")
+        for step in (1, 9, 2, 5, 0, 4, 8, 3):
+            node.produce("unordered", 0, [b"%d" % step], LATER_MS + step)
+        since, until = f"s@{LATER_MS + 3}", f"s@{LATER_MS + 6}"
+        self.assertEqual(texts(*node.pages("unordered", offset=since, until=until, limit=2)), ["5", "4", "3"])
+        self.assertEqual(texts(node.get("topics/unordered/messages", offset=since)), ["9", "5", "4", "8", "3"])
+        self.assertEqual(texts(node.get("topics/unordered/messages", until=until, limit=3)), ["0", "4", "3"])
+
     def test_the_newest_reach_across_the_gaps_of_compaction(self) -> None:
         node.must("POST", "topics", {"name": "compacted", "configs": {"cleanup.policy": "compact", "segment.ms": "1",
                                                                       "min.cleanable.dirty.ratio": "0"}})
@@ -139,6 +152,42 @@ class Searches(unittest.TestCase):
                                ({"text": ".", "case": "ignore"}, [])):
             self.assertEqual([one["offset"] for page in node.pages("found", **query) for one in page["messages"]], offsets, query)
 
+    def test_input_that_has_one_meaning_finds_it(self) -> None:
+        node.create_topic("meant")
+        for key, value in (("order-1", {"order_id": 1054321, "name": "müller", "items": [{"sku": "A"}, {"sku": "B"}], "tags": ["red"]}),
+                           ("order-2", {"order_id": 10543210, "name": "muller", "items": [], "url": "/?page=7"})):
+            node.must("POST", "topics/meant/messages", {"key": key, "value": json.dumps(value)})
+        for query, offsets in (({"text": "order_id=1054321"}, [0]), ({"text": "page=7"}, [1]), ({"text": "items.sku"}, []),
+                               ({"text": " order-2\u00a0\n"}, [1]), ({"text": " "}, [0, 1]), ({"regex": "order-2 "}, []),
+                               ({"field": "items.sku"}, [0]), ({"field": "items.sku=B"}, [0]), ({"field": "tags=red"}, [0]),
+                               ({"field": "tags!=red"}, []), ({"field": "name=MÜLLER"}, []), ({"text": "MÜLLER", "case": "ignore"}, [0]),
+                               ({"field": "name=MÜLLER", "case": "ignore"}, [0]), ({"field": "name~ÜL", "case": "ignore"}, [0]),
+                               ({"field": "name!=MÜLLER", "case": "ignore"}, [1])):
+            self.assertEqual([one["offset"] for page in node.pages("meant", **query) for one in page["messages"]], offsets, query)
+
+    def test_the_matches_of_all_partitions_follow_the_time_across_pages(self) -> None:
+        node.create_topic("merged", 3)
+        for step in range(90):
+            node.produce("merged", step * step % 7 % 3, [b"hay", b"needle %d" % step], LATER_MS + step)
+        pages = list(node.pages("merged", text="needle", limit=7))
+        self.assertEqual(texts(*pages), [f"needle {step}" for step in range(90)])
+        self.assertEqual(sum(page["searched"]["records"] for page in pages), 180)
+
+    def test_consume_shows_its_progress_while_it_skips_records(self) -> None:
+        node.create_topic("skipped")
+        for timestamp in (LATER_MS, LATER_MS, NOW_MS):
+            node.produce("skipped", 0, [b"x" * 700_000], timestamp)
+        ours, theirs = pty.openpty()
+        self.addCleanup(os.close, ours)
+        self.addCleanup(os.close, theirs)
+        with subprocess.Popen([muir_program(), "consume", "skipped", "-b", node.broker.address, "--until", str(LATER_MS)],
+                              stdout=subprocess.PIPE, stderr=theirs, env={**os.environ, "TERM": "xterm"}) as process:
+            shown = b""  # The command cannot end before its last record is read from the pipe.
+            while b"Searching: 0 found, 1 offsets left" not in shown and select.select([ours], [], [], 120)[0]:
+                shown += os.read(ours, 4096)
+            self.assertEqual(len(process.communicate()[0]), 700_001)
+        self.assertIn(b"Searching: 0 found, 1 offsets left", shown)
+
     def test_a_search_reports_progress_and_keeps_its_end(self) -> None:
         write("growing", [b"hay", b"needle"] * 3)
         searched = 0
@@ -161,6 +210,15 @@ class Searches(unittest.TestCase):
             printed = must_muir("consume", "late", "-b", node.broker.address, "--text", "1", "--since", since, "--until", until)
             self.assertCountEqual(printed.split(), wanted)
 
+    def test_a_time_finds_the_records_after_a_deleted_one_of_that_time(self) -> None:
+        node.must("POST", "topics", {"name": "cut", "configs": {"internal.segment.bytes": "1024"}})
+        for value, timestamp in ((b"deleted", LATER_MS), (b"old" * 200, NOW_MS), (b"new" * 200, LATER_MS)):
+            node.produce("cut", 0, [value], timestamp)
+        node.client.must("DeleteRecords", topics=[{"name": "cut", "partitions": [{"partition_index": 0, "offset": 1}]}], timeout_ms=60_000)
+        self.assertEqual(texts(*node.pages("cut", offset=f"s@{LATER_MS}")), ["new" * 200])
+        self.assertEqual(must_muir("consume", "cut", "-b", node.broker.address, "-e", "--since", LATER_MS, "-f", "%o"), "2")
+        self.assertEqual(node.get("topics/cut/messages", offset=f"s@{LATER_MS + 1}")["searched"]["records"], 0)
+
     def test_an_open_transaction_is_named(self) -> None:
         node.create_topic("held", 2)
         node.produce("held", 0, [b"needle"])
@@ -174,6 +232,7 @@ class Searches(unittest.TestCase):
         self.assertEqual((texts(page), len(page["warnings"])), (["needle"], 1))
         self.assertIn("open transaction hides the newest messages of partition 1", page["warnings"][0])
         self.assertEqual(node.get("topics/held/messages", text="needle", partition=0)["warnings"], [])
+        self.assertEqual(node.get("topics/held/messages", partition=1, offset=1, until=2)["warnings"], page["warnings"])
 
     def test_bad_input_names_its_cause(self) -> None:
         for name, value in (("regex", "("), ("regex", r"\pL{999}"), ("text", "x" * 1001), ("field", "a["), ("field", "a: 1"), ("in", "x"),

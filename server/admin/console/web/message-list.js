@@ -8,7 +8,7 @@ import { button, COLUMNS, messageRow, readWhole } from "./message-view.js";
 
 const TAIL_INTERVAL_MS = 1000;
 const ROWS_MAX = 1000;
-const EXPORT_PAGE = 500;
+const PAGE_MAX = 500;
 
 const counted = (count) => `${count === 0 ? "No" : format.integer(count)} message${count === 1 ? "" : "s"}`;
 
@@ -19,6 +19,7 @@ class Reading {
   remaining = null;  // The offsets that are left, after the first response.
   skipped = 0;
   found = 0;
+  hasSteps = false;  // The node judges each record, and may respond before a page is full.
 
   constructor(query, isTail) {
     this.isSearch = "case" in query;
@@ -36,6 +37,8 @@ class Reading {
     if (!this.isBackwards) this.query.cursor = page.cursor;
     if (!this.isTail) this.query.end_cursor = page.end_cursor;
     else this.warnings.clear();
+    if (this.isTail) this.query.limit = PAGE_MAX;  // The form limits only the messages from before the tail.
+    this.hasSteps = "searched" in page;
     this.remaining = Number(page.remaining);
     this.skipped += Number(page.skipped);
     this.found += page.messages.length;
@@ -117,7 +120,7 @@ export class MessageList {
         replace(this.#problem, warnings({ warnings: [...reading.warnings.values()] }));
         this.#add(page.messages);
         limit -= page.messages.length;
-      } while (reading.isSearch && reading.remaining > 0 && limit > 0);
+      } while (reading.hasSteps && reading.remaining > 0 && limit > 0);
     } catch (error) {
       if (run !== this.#run) return;
       replace(this.#problem, errorBox(error.message));
@@ -143,7 +146,7 @@ export class MessageList {
     const count = this.#shown.length;
     const canContinue = !this.#run && !isTail && remaining > 0;
     this.#tail.ariaPressed = String(this.#isTailing);
-    this.#progress.hidden = this.#stop.hidden = !this.#run || !isSearch || isTail;
+    this.#progress.hidden = this.#stop.hidden = !this.#run || !(isSearch || reading.hasSteps) || isTail;
     this.#progress.value = reading.progress;
     this.#continue.hidden = !canContinue || !isSearch;
     this.#more.hidden = !canContinue || isSearch;
@@ -158,11 +161,11 @@ export class MessageList {
     this.#status.textContent = sentences.filter(Boolean).join(" ");
   }
 
-  // Yields the rows of the list, or all matches of its search, which it repeats up to the same end.
+  // Yields the rows of the list, or all matches of its search or range of time, which it repeats up to the same end.
   async *#exported() {
     const shown = this.#reading;
-    if (!shown.isSearch || shown.isTail) return yield this.#shown.map((row) => row.message);
-    const reading = new Reading({ ...shown.query, cursor: undefined, limit: EXPORT_PAGE }, false);
+    if (!shown.hasSteps || shown.isTail || shown.isBackwards) return yield this.#shown.map((row) => row.message);
+    const reading = new Reading({ ...shown.query, cursor: undefined, limit: PAGE_MAX }, false);
     do {
       const page = await send("POST", ["topics", this.#topic, "search"], reading.query);
       reading.advance(page);

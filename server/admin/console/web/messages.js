@@ -31,7 +31,7 @@ function produceAction(topic, partitions, onWritten) {
       if (kind === "null" && !key) throw new Error("A tombstone needs the key that it deletes.");
       const written = await send("POST", ["topics", topic, "messages"], {
         key: key ? dataOf(keyKind, key) : null,
-        value: dataOf(kind, value),
+        value: key || value || headers.trim() ? dataOf(kind, value) : null,
         headers: pairsOf(headers).map(([name, text]) => ({ key: name, value: text })),
         partition: optionalNumber(partition),
       });
