@@ -30,7 +30,7 @@ struct RecordAmount {
 struct PageSelection {
   std::map<std::int32_t, std::set<std::int64_t>> offsets;  // By partition.
   OffsetSpans rest;      // The part of each given span that is left for further pages.
-  RecordAmount covered;  // The records outside of `rest`, wanted or not.
+  RecordAmount covered;  // The records before `rest`, wanted or not.  Backwards it is an estimate.
   bool is_exact = true;  // False if `time_max` has passed before all partitions were compared and read.
 };
 
