@@ -6,10 +6,7 @@ import base64
 import concurrent.futures
 import contextlib
 import json
-import os
-import pty
 import random
-import select
 import subprocess
 import tempfile
 import unittest
@@ -24,6 +21,7 @@ from harness.polling import eventually
 from harness.record_batch import record_batch, varint
 from harness.security.certificates import Authority
 from harness.tenants.belongings import NOW_MS, TRANSACTIONAL
+from operations.cli.session import on_terminal
 
 REGISTRY = "muir.admin.console.schema.registry."
 CREDENTIALS = "reader:registry-secret"
@@ -177,16 +175,9 @@ class Searches(unittest.TestCase):
         node.create_topic("skipped")
         for timestamp in (LATER_MS, LATER_MS, NOW_MS):
             node.produce("skipped", 0, [b"x" * 700_000], timestamp)
-        ours, theirs = pty.openpty()
-        self.addCleanup(os.close, ours)
-        self.addCleanup(os.close, theirs)
-        with subprocess.Popen([muir_program(), "consume", "skipped", "-b", node.broker.address, "--until", str(LATER_MS)],
-                              stdout=subprocess.PIPE, stderr=theirs, env={**os.environ, "TERM": "xterm"}) as process:
-            shown = b""  # The command cannot end before its last record is read from the pipe.
-            while b"Searching: 0 found, 1 offsets left" not in shown and select.select([ours], [], [], 120)[0]:
-                shown += os.read(ours, 4096)
-            self.assertEqual(len(process.communicate()[0]), 700_001)
-        self.assertIn(b"Searching: 0 found, 1 offsets left", shown)
+        code, shown = on_terminal([muir_program(), "consume", "skipped", "-b", node.broker.address, "--until", str(LATER_MS), "-f", "@%o"])
+        self.assertEqual(code, 0)
+        self.assertRegex(shown, r"^\x1b\[KSearching: 0 found, 2 offsets left\r.*\x1b\[K@2$")
 
     def test_a_search_reports_progress_and_keeps_its_end(self) -> None:
         write("growing", [b"hay", b"needle"] * 3)

@@ -6,12 +6,12 @@
 #include <unistd.h>
 
 #include "server/cli/command_line/printable_text.h"
-#include "server/cli/commands/terminal.h"
 #include "server/cli/records/buffered_output.h"
 #include "server/cli/records/consumed_topics.h"
 #include "server/cli/records/record_printer.h"
 #include "server/cli/target/time_option.h"
 #include "wire/base/clock.h"
+#include "wire/base/text.h"
 
 namespace muir::server {
 namespace {
@@ -48,26 +48,35 @@ void stop_on_signals() {
 // Says how much a search has left to read.  A terminal gets a line that changes, and a file gets one every few seconds.
 class SearchProgress {
  public:
+  ~SearchProgress() { erase(); }
+
   void set(std::uint64_t found, std::int64_t offsets_left) {
-    if (offsets_left == 0) return line_.reset();
+    if (offsets_left == 0) return erase();
+    const Instant now = system_clock().now();
+    if (now < next_) return;
+    next_ = now + (is_on_terminal_ ? kLineInterval : kNoticeInterval);
     const std::string text = fmt::format("Searching: {} found, {} offsets left", found, offsets_left);
-    (line_ ? *line_ : line_.emplace()).set(text);
-    if (system_clock().now() < next_notice_ || ::isatty(STDERR_FILENO) == 1) return;
-    print_notice("muir consume", text);
-    next_notice_ = system_clock().now() + kNoticeInterval;
+    if (!is_on_terminal_) return print_notice("muir consume", text);
+    std::fputs(fmt::format("\x1b[K{}\r", text).c_str(), stderr);
+    is_drawn_ = true;
   }
 
   // Erases the line if records are about to be printed into it.
   void before_output() {
-    if (line_ && is_output_on_terminal_) line_.reset();
+    if (is_output_on_terminal_) erase();
   }
 
  private:
-  static constexpr std::chrono::seconds kNoticeInterval{5};
+  static constexpr std::chrono::milliseconds kLineInterval{250}, kNoticeInterval{5000};
 
-  std::optional<ProgressLine> line_;
-  Instant next_notice_ = system_clock().now() + kNoticeInterval;
+  void erase() {
+    if (std::exchange(is_drawn_, false)) std::fputs("\x1b[K", stderr);
+  }
+
+  bool is_on_terminal_ = ::isatty(STDERR_FILENO) == 1 && environment_variable("TERM") != "dumb";
   bool is_output_on_terminal_ = ::isatty(STDOUT_FILENO) == 1;
+  bool is_drawn_ = false;
+  Instant next_ = system_clock().now() + (is_on_terminal_ ? std::chrono::milliseconds(0) : kNoticeInterval);
 };
 
 }  // namespace
