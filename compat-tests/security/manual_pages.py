@@ -35,6 +35,11 @@ def blocks_of(page: str) -> list[Block]:
     return blocks
 
 
+def wait_until_started(broker: subprocess.Popen[bytes], log: pathlib.Path) -> None:
+    eventually(lambda: f"the broker has started\n{log.read_text()}", lambda: b"Kafka Server started" in log.read_bytes(),
+               SECONDS_MAX, process=broker)
+
+
 class Reader:
     """A reader with an empty directory, in which `muir` and `build/muir` work, and at most one running broker."""
 
@@ -68,6 +73,12 @@ class Reader:
             self._start_broker(shlex.split(last))
         return done.stdout
 
+    def launch(self, command: list[str], log: pathlib.Path) -> subprocess.Popen[bytes]:
+        """Starts a command as in another terminal.  The caller ends it."""
+        with open(log, "wb") as output:
+            return subprocess.Popen(command, cwd=self.folder, env=self.environment, stdout=output, stderr=output,
+                                    preexec_fn=self._before_exec)
+
     def stop_broker(self) -> None:
         if self._broker is not None:
             broker, self._broker = self._broker, None
@@ -77,11 +88,8 @@ class Reader:
     def _start_broker(self, command: list[str]) -> None:
         self.stop_broker()
         self._broker_command = command
-        with open(self.log, "wb") as log:
-            self._broker = subprocess.Popen(command, cwd=self.folder, env=self.environment, stdout=log, stderr=log,
-                                            preexec_fn=self._before_exec)
-        eventually(lambda: f"the broker has started\n{self.log.read_text()}", lambda: b"Kafka Server started" in self.log.read_bytes(),
-                   SECONDS_MAX, process=self._broker)
+        self._broker = self.launch(command, self.log)
+        wait_until_started(self._broker, self.log)
 
     def _save(self, text: str) -> None:
         name = re.match(r"# (Add to )?([\w.-]+)\n", text)

@@ -19,9 +19,10 @@ from harness.security.kdc import Kdc
 from harness.security.logins import rdkafka_logins
 from harness.test_cache import python_environment
 
-from security.manual_pages import Block, Reader, blocks_of
+from security.manual_pages import Block, Reader, blocks_of, wait_until_started
 
 SECONDS_MAX = 60
+NODES = (1, 2, 3)
 ADD_ALICE = """
 import json, sys
 from confluent_kafka.admin import AdminClient, ScramCredentialInfo, ScramMechanism, UserScramCredentialUpsertion
@@ -44,6 +45,7 @@ FOLLOWED: dict[str, tuple[str, ...]] = {
     "first steps": (INSTALL, "First steps"),
     "own settings": (INSTALL, "Use your own settings"),
     "secure node": (AUTHENTICATION, "A secure node"),
+    "three nodes": (AUTHENTICATION, "Three secure nodes"),
     "user": (AUTHENTICATION, "Add a user"),
     "certificates": (AUTHENTICATION, "Client certificates"),
     "plain": (AUTHENTICATION, "Passwords in the settings"),
@@ -138,7 +140,7 @@ class Claims(unittest.TestCase):
         for test in {test for _, _, test, _ in ELSEWHERE if test}:
             self.assertTrue(list((ROOT / "compat-tests").rglob(test)), test)
         for name in FOLLOWED:
-            self.assertIn(f'self.follow("{name}")', pathlib.Path(__file__).read_text(encoding="utf-8"))
+            self.assertRegex(pathlib.Path(__file__).read_text(encoding="utf-8"), rf'self\.(follow|blocks)\("{name}"\)')
 
 
 class Manual(unittest.TestCase):
@@ -147,11 +149,14 @@ class Manual(unittest.TestCase):
         self.reader = Reader(self.folder, muir_program(), die_with_parent)
         self.addCleanup(self.reader.stop_broker)
 
-    def follow(self, name: str) -> str:
+    def blocks(self, name: str) -> list[Block]:
         page, *headings = FOLLOWED[name]
         blocks = [block for block in blocks_to_follow(page, (ROOT / page).read_text(encoding="utf-8")) if block.heading in headings]
         self.assertEqual({block.heading for block in blocks}, set(headings))
-        return "".join(self.reader.follow(block) for block in blocks)
+        return blocks
+
+    def follow(self, name: str) -> str:
+        return "".join(self.reader.follow(block) for block in self.blocks(name))
 
 
 @unittest.skipUnless(os.environ.get(private_machine.MARK), "the default ports need a network namespace")
@@ -271,6 +276,69 @@ class Secure(Manual):
                         f"ssl.truststore.location={self.trusted}\nsasl.jaas.config={jaas}\n")
         return try_muir("acl", "explain", "--bootstrap-server", f"localhost:{self.port}", "--command-config", file, "--principal",
                         principal, "--operation", "Read", "--resource", "topic:orders", *more)
+
+
+class ThreeSecureNodes(Manual):
+    def setUp(self) -> None:
+        super().setUp()
+        single_port, single_controller_port, *ports = free_ports(8)
+        self.reader.replacements = {":9094": f":{single_port}", ":9095": f":{single_controller_port}"}
+        for suffix, own in ("94", ports[:3]), ("95", ports[3:]):
+            self.reader.replacements |= {f":9{node}{suffix}": f":{port}" for node, port in zip(NODES, own, strict=True)}
+            self.reader.replacements[f":9${{n}}{suffix}"] = f":$(echo {' '.join(map(str, own))} | cut -d' ' -f$n)"
+        self.broker, self.controller = f"localhost:{ports[1]}", f"localhost:{ports[4]}"  # Node 2 keeps running.
+        self.nodes: dict[int, subprocess.Popen[bytes]] = {}
+
+    def start(self, *nodes: int) -> None:
+        for node in nodes:
+            self.nodes[node] = self.reader.launch(["muir", "broker", f"node-{node}.properties"], self.folder / f"node-{node}.log")
+            self.addCleanup(self.nodes[node].wait)
+            self.addCleanup(self.nodes[node].kill)
+        for node in nodes:
+            wait_until_started(self.nodes[node], self.folder / f"node-{node}.log")
+
+    def expect(self, command: str, shown: str, user: str = "admin") -> None:
+        """Repeats the command until it prints `shown`, as for a block of the manual."""
+        self.reader.follow(Block("", "console", f"$ {command} -b {self.broker} --command-config {user}.properties\n{shown}\n"))
+
+    def expect_all_in_sync(self, health: Block) -> None:
+        self.reader.run(f"muir cluster wait -b {self.broker} --command-config admin.properties")
+        self.reader.follow(health)
+        for topic in "orders", "__consumer_offsets":
+            self.expect(f"muir topic describe {topic}", "...Replication factor:  3\n...")
+
+    def test_they_authenticate_as_their_own_user_and_serve_while_one_is_stopped(self) -> None:
+        self.follow("secure node")
+        self.reader.stop_broker()
+        self.reader.run("echo group.initial.rebalance.delay.ms=0 >> secure.properties")  # Saves 3 s for each consumer.
+        prepare, health = self.blocks("three nodes")
+        self.reader.follow(prepare)
+        self.start(*NODES)
+        self.reader.follow(health)
+
+        self.reader.run("sed s/admin/alice/g admin.properties > alice.properties")
+        self.expect("echo alice-secret | muir user set alice", "...")
+        self.expect("muir topic create orders", "...replication factor 3.")
+        self.expect("echo denied | muir produce -t orders", "...TOPIC_AUTHORIZATION_FAILED...", "alice")
+        self.expect("muir acl add --principal User:alice --operation Write --operation Read --resource topic:orders", "Added...")
+        self.expect("muir acl add --principal User:alice --operation Read --resource group:shop", "Added...")
+        self.expect("echo before | muir produce -t orders", "", "alice")
+        self.expect("muir consume -t orders -g shop -e", "before", "alice")
+        self.expect_all_in_sync(health)
+
+        self.reader.run("sed 's/SCRAM-SHA-512/PLAIN/; s/scram.Scram/plain.Plain/; s/admin/node/' admin.properties > wrong.properties")
+        self.assertIn("Invalid username or password",
+                      self.reader.run(f"! muir topic list -b {self.controller} --command-config wrong.properties"))
+
+        # A node that used the administrator's password could not return after this change.
+        self.expect("echo new-secret | muir user set admin", "...")
+        self.reader.run("sed -i s/admin-secret/new-secret/ admin.properties")
+        self.nodes[1].terminate()
+        self.assertEqual(self.nodes[1].wait(SECONDS_MAX), 0)
+        self.expect("echo after | muir produce -t orders", "", "alice")
+        self.expect("muir consume -t orders -g shop -e", "after", "alice")
+        self.start(1)
+        self.expect_all_in_sync(health)
 
 
 if __name__ == "__main__":
