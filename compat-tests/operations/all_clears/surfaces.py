@@ -23,8 +23,7 @@ OTHER_SERIES = {"muir_consumergroup_lag_seconds", "muir_link_lag_records"}
 CLEAR_WORDS = {"yes", "running", "online", "in sync", "leading", "following", "up to date", "reading", "copying", "active"}
 ALARM_WORDS = {"down", "disk failed", "disk full", "in trouble", "offline", "full", "below minimum", "under-replicated", "silent",
                "behind", "not ready", "failing", "paused"}
-# The other rules are about settings.
-RULES_OF_STATES = re.compile(r"missing-|no-active|offline|below-min|under-replicated|group-|link|tenant-problem|log-dir|tiered|hanging")
+RULES_OF_STATES = re.compile(r"missing-|under-replicated|group-|link-")  # The other warnings are about settings.
 
 
 class Says(enum.Enum):
@@ -94,8 +93,7 @@ def from_command(observer: Observer, place: Place, name: str) -> Says:
 def from_doctor(observer: Observer) -> Says:
     done = try_muir("doctor", *observer.options, "--timeout-ms", "6000", "-o", "json")
     result = json.loads(done.stdout)
-    if any(RULES_OF_STATES.match(one["rule"]) or one["evidence"].startswith("for ") or ", for " in one["evidence"]
-           for one in result.get("findings", [])):
+    if any(one["severity"] == "error" or RULES_OF_STATES.match(one["rule"]) for one in result.get("findings", [])):
         assert done.returncode == UNHEALTHY, done
         return Says.ALARM
     return Says.NEITHER if done.returncode and result.get("warnings") != [] else Says.CLEAR

@@ -213,7 +213,7 @@ class Deletions(InBrowser):
             self.node.create_topic(name)
             self.open(f"topics/{name}")
             self.submit("Delete topic", typed=name)
-            browser.click("main a", "Deletions")
+            browser.click("aside a", "Deletions")
             self.wait_for_row(name)
         self.submit("Purge")
         self.wait_for_row("scratch", is_present=False)

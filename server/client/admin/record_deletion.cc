@@ -78,7 +78,7 @@ OperationResult<> send_deletion(ClusterConnection& cluster, const std::string& a
         return refused(
             one.error_code, "",
             "Records can be deleted only if cleanup.policy includes delete, and not from a system topic. `muir topic "
-            "protected` shows whether a protection forbids it, and `muir topic unprotect` removes one. So does Topics, "
+            "protected` shows whether a protection forbids it, and `muir topic unprotect` removes one. So does "
             "Deletions in the console.");
       if (one.error_code != wire::ErrorCode::NONE)
         return refused(one.error_code, fmt::format("deleting records of {}-{}", topic.name, one.partition_index));

@@ -63,7 +63,7 @@ std::optional<std::string> protection_of(const MetadataImage& image, std::string
   if (const std::string_view own = match_in(prefix, !prefix.empty()); !own.empty())
     return fmt::format(
         "The topic is protected. To delete it or its records, first run `muir topic unprotect '{}'`, or choose "
-        "Unprotect in the console under Topics, Deletions.",
+        "Unprotect in the console under Deletions.",
         own);
   if (prefix.empty() || (match_in(prefix, false).empty() && match_in("", false).empty())) return std::nullopt;
   return "The operator protects the topic. `muir topic protected` lists the patterns, and `muir topic unprotect` "

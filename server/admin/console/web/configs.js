@@ -1,6 +1,6 @@
 // The configuration of a topic or a broker.
 import { get, send } from "./api.js";
-import { badge, card, code, el, muted, replace, table } from "./dom.js";
+import { badge, card, code, el, muted, replace, table, wrappable } from "./dom.js";
 import * as format from "./format.js";
 import { action, input, select } from "./forms.js";
 
@@ -75,7 +75,7 @@ export async function configsCard(view, kind, name) {
   const path = [kind, name, "configs"];
   const { configs } = await get(view, path);
   return card(null, table([
-    { title: "Key", value: (config) => config.name, format: (key, config) => [el("strong", {}, key), descriptionOf(config)], class: "setting" },
+    { title: "Key", value: (config) => config.name, format: (key, config) => [el("strong", {}, wrappable(key)), descriptionOf(config)], class: "setting" },
     { title: "Value", value: (config) => config.value, format: (value, config) => valueOf(config, value), class: "amount" },
     { title: "Default", format: (_, config) => (config.description ? valueOf(config, config.default) : format.text(null)), class: "amount muted" },
     { title: "Source", value: (config) => config.source, format: (_, config) => sourceOf(config), class: "narrow" },

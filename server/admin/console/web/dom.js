@@ -25,18 +25,20 @@ export function fill(node, attributes, children) {
 export const el = (tag, attributes = {}, ...children) => fill(document.createElement(tag), attributes, children);
 export const replace = (node, ...children) => node.replaceChildren(...present(children));
 export const stack = (...children) => el("div", { class: "stack" }, children);
-export const code = (text) => el("code", { class: /\S{40}/.test(text) && "long" }, text);
+// Lets a long name wrap after its separators. Only text without any, such as a certificate, may wrap anywhere.
+export const wrappable = (text) => (String(text).length > 20 ? String(text).split(/(?<=[.,/_])/).map((part) => [part, el("wbr")]) : text);
+export const code = (text) => el("code", { class: /[^\s.,]{40}/.test(text) && "long" }, wrappable(text));
 export const muted = (text) => el("span", { class: "muted" }, text);
 export const badge = (text, tone = "muted") => el("span", { class: `badge ${tone}` }, text);
 export const errorBox = (message) => el("p", { class: "error", role: "alert" }, message);
 export const heading = (title, ...actions) => el("header", {}, el("h1", {}, title), actions);
 export const route = (...segments) => `#/${segments.map(encodeURIComponent).join("/")}`;
-export const link = (text, ...segments) => el("a", { href: route(...segments) }, String(text) || "(empty)");
+export const link = (text, ...segments) => el("a", { href: route(...segments) }, wrappable(String(text) || "(empty)"));
 
 // The server decides every state. A `status` has it as {state, level, reason}.
 export const toneOf = (status) => TONES[status.level];
 export const statusBadge = (status) => fill(badge(status.state, toneOf(status)), { title: status.reason || null }, []);
-export const statusNote = ({ level, reason }) => reason && el("p", { class: level === "error" ? "error" : "note" }, reason);
+export const statusNote = ({ level, reason }) => reason && el("p", { class: level === "error" ? "note bad" : "note" }, reason);
 export const byUrgency = (a, b) => Object.keys(TONES).indexOf(a.status.level) - Object.keys(TONES).indexOf(b.status.level);
 export const statusColumn = (title = "State") => ({ title, value: (row) => row.status.state, format: (_, row) => statusBadge(row.status) });
 export const reasonColumn = { title: "Reason", value: (row) => row.status.reason };

@@ -100,7 +100,7 @@ async function topicList(view) {
   view.follow(DETAILS_INTERVAL_MS, ["group-lags"], {}, drawAfter(({ groups }) => {
     readers = Map.groupBy(groups.flatMap((group) => group.topics), (name) => name);
   }));
-  return [heading("Topics", total, createAction(view), link("Deletions", "deletions")), card(null, list)];
+  return [heading("Topics", total, createAction(view)), card(null, list)];
 }
 
 function topicTiles(topic, rates) {
