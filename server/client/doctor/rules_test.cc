@@ -166,14 +166,15 @@ TEST(DoctorRules, FindEachFaultOfATenant) {
 }
 
 TEST(DoctorRules, FindEachFaultOfALink) {
-  expect_rules(Kind::link, {{"link-problem", {set(&Subject::state, "failing")}},
-                            {"late-records", {set(&Subject::state, "source written")}},
-                            {"link-behind", {set(&Subject::state, "paused")}},
-                            {"link-behind", {set(&Subject::state, "behind")}}});
+  expect_rules(Kind::link,
+               {{"link-problem", {set(&Subject::state, "failing"), set(&Subject::problem, "the reason")}},
+                {"late-records", {set(&Subject::state, "source written"), set(&Subject::problem, "the reason")}},
+                {"link-behind", {set(&Subject::state, "paused")}},
+                {"link-behind", {set(&Subject::state, "behind"), set(&Subject::problem, "the reason")}}});
 }
 
 TEST(DoctorRules, FindEachFaultOfAGroup) {
-  expect_rules(Kind::group, {{"group-behind", {set(&Subject::state, "behind")}}});
+  expect_rules(Kind::group, {{"group-behind", {set(&Subject::state, "behind"), set(&Subject::problem, "the reason")}}});
 }
 
 TEST(DoctorRules, AcceptWhatIsRightInItsContext) {
