@@ -18,13 +18,13 @@ FINAL, KEPT = "It cannot be undone.", "can undo it for 1 day"
 
 
 class Effects(unittest.TestCase):
-    def start(self, settings: dict[str, str]) -> None:
-        """The topic orders gets 30 records that are three hours old, and 70 new ones."""
+    def start(self, settings: dict[str, str], oldest: int = 0) -> None:
+        """The topic orders gets `oldest` records that are a month old, 30 that are three hours old, and 70 new ones."""
         self.node = self.enterContext(contextlib.closing(ConsoleNode({**WRITABLE, **settings})))
         self.node.start()
         for name in "orders", "empty", "app-repartition":
             self.node.create_topic(name)
-        for count, age_ms in (30, 3 * HOUR_MS), (70, 0):
+        for count, age_ms in [(oldest, 720 * HOUR_MS)] * bool(oldest) + [(30, 3 * HOUR_MS), (70, 0)]:
             self.node.produce("orders", 0, [b"x" * 100] * count, int(time.time() * 1000) - age_ms)
 
     def muir(self, command: str) -> str:
@@ -59,6 +59,20 @@ class Effects(unittest.TestCase):
         self.set("--topic orders", "cleanup.policy=compact")
         self.set("--topic orders", f"retention.ms={HOUR_MS}")
         self.expect_stop("config set --topic orders cleanup.policy=compact,delete", "up to 30 offsets")
+
+    def test_a_deleted_key_inherits_the_hours_or_minutes_of_the_file(self) -> None:
+        for settings, count in ({}, 10), ({"log.retention.hours": "2"}, 40), ({"log.retention.minutes": "60"}, 40):
+            with self.subTest(settings):
+                self.start(settings | {"log.initial.task.delay.ms": str(100 * HOUR_MS)}, oldest=10)
+                self.set("--topic orders", "retention.ms=-1")
+                self.expect_stop("config delete --topic orders retention.ms", f"up to {count} offsets")
+
+    def test_a_protected_topic_has_no_preview(self) -> None:
+        self.start({})
+        self.muir("topic protect ord*")
+        for command in "topic delete orders", "topic delete-records orders --all", "config set --topic orders retention.ms=1":
+            done = try_muir(*command.split(), "-b", self.node.broker.address)
+            self.assertEqual((done.returncode, "POLICY_VIOLATION" in done.stderr), (1, True), done)
 
     def test_it_says_what_an_undelete_can_undo(self) -> None:
         self.start({"muir.undelete.retention.ms": "86400000"})

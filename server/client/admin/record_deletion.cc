@@ -124,7 +124,10 @@ JsonResult delete_records(ClusterConnection& cluster, const RecordDeletion& dele
   }
   json::object result{
       {"name", json_text(deletion.topic)}, {"is_dry_run", deletion.is_dry_run}, {"offsets", std::move(offsets)}};
-  if (deletion.is_dry_run) result["removal"] = preview_record_deletion(cluster, deletion.topic, count);
+  if (!deletion.is_dry_run) return result;
+  const JsonResult removal = preview_record_deletion(cluster, deletion.topic, count);
+  if (!removal) return removal;
+  result["removal"] = *removal;
   return result;
 }
 

@@ -57,15 +57,33 @@ std::string key_in(const ConfigResource& resource, std::string_view topic_key) {
   return fmt::format("{}{}", resource.type == ConfigResource::Type::topic ? "" : "log.", topic_key);
 }
 
-// The synonyms have the values of all levels, in the order of their precedence.
+// Returns the retention that the file or the defaults of a broker give in minutes or hours.  A topic's synonyms lack
+// it. If it cannot be read, it is 0, so that the count is an upper bound.
+RetentionRule read_coarse_retention(ClusterConnection& cluster, const ClusterLayout& layout) {
+  RetentionRule rule{.ms = 0};
+  const std::string id = layout.brokers.empty() ? "" : std::to_string(layout.brokers.begin()->first);
+  const JsonResult described = describe_configs(cluster, {ConfigResource::Type::broker, id}, ConfigScope::all);
+  if (!described) return rule;
+  for (const json::value& config : described->at("configs").as_array()) {  // The minutes are sorted last, and win.
+    const std::string_view key = config.at("name").as_string();
+    if ((key == "log.retention.hours" || key == "log.retention.minutes") && config.at("value").is_string())
+      rule.set(key, config.at("value").as_string());
+  }
+  return rule;
+}
+
+// The synonyms have the values of the levels, in the order of their precedence.
 void apply_change(const DescribedKey& key, const ConfigResource& resource, const ConfigChanges& changes,
-                  RetentionRule& rule) {
+                  const RetentionRule& coarse, RetentionRule& rule) {
   const auto change = changes.find(key_in(resource, key.name));
   if (change == changes.end() || key.config_source < source_of(resource)) return;
   if (change->second) return rule.set(key.name, *change->second);
+  if (key.config_source != source_of(resource)) return;
   const auto is_kept = [&resource](const auto& synonym) { return synonym.source != source_of(resource); };
   if (const auto inherited = std::ranges::find_if(key.synonyms, is_kept); inherited != key.synonyms.end())
     rule.set(inherited->name, inherited->value.value_or(""));
+  else if (key.name == "retention.ms")
+    rule.ms = coarse.ms;
 }
 
 // Returns the offsets of a topic that are beyond the limits of `after`, where these are lower.
@@ -118,13 +136,30 @@ json::object removal_json(ClusterConnection& cluster, const Figure& count, const
   return removal;
 }
 
+// Only the operator sees its own protections of a tenant's topics.
+OperationResult<> check_unprotected(ClusterConnection& cluster, const std::string& topic) {
+  const JsonResult listed = ask_about_deletions(cluster, "protected", {});
+  if (!listed) return {};
+  for (const json::value& protection : listed->at("protections").as_array()) {
+    const std::string_view pattern = protection.at("pattern").as_string();
+    if (matches_wildcards(pattern, topic))
+      return refused(wire::ErrorCode::POLICY_VIOLATION, "",
+                     fmt::format("The topic is protected by the pattern {0}. First run `muir topic unprotect '{0}'`, "
+                                 "or choose Unprotect in the console under Deletions.",
+                                 pattern));
+  }
+  return {};
+}
+
 bool keeps_records_of(const std::string& topic) {
   return find_system_topic(topic) == nullptr && !is_repartition_topic(topic);
 }
 
 }  // namespace
 
-json::object preview_record_deletion(ClusterConnection& cluster, const std::string& topic, std::int64_t offset_count) {
+JsonResult preview_record_deletion(ClusterConnection& cluster, const std::string& topic, std::int64_t offset_count) {
+  if (const auto open = is_repartition_topic(topic) ? OperationResult<>() : check_unprotected(cluster, topic); !open)
+    return open.error();
   const Figure count = Figure::exact_or_unknown(offset_count, kNoOffsets);
   return removal_json(cluster, count, fmt::format("This deletes {} of {}.", count_in_words(count), topic),
                       keeps_records_of(topic) ? std::optional(topic) : std::nullopt);
@@ -134,6 +169,7 @@ JsonResult preview_topic_deletion(ClusterConnection& cluster, const std::string&
   if (const auto kept = check_keeps_coordinator_state(topic, accepted); !kept) return kept.error();
   const auto described = describe_topic(cluster, topic);
   if (!described) return described.error();
+  if (const auto open = check_unprotected(cluster, topic); !open) return open.error();
   const std::int64_t* const offsets = described->at("offset_count").if_int64();
   const Figure count(offsets == nullptr ? -1 : *offsets, state_of_figure(described->as_object(), "offset_count"),
                      kNoOffsets);
@@ -161,6 +197,9 @@ JsonResult preview_config_change(ClusterConnection& cluster, const ConfigResourc
   if (!address) return address.error();
   const auto response = cluster.call<wire::DescribeConfigsResponse>(*address, request);
   if (!response) return response.error();
+  const auto time = changes.find(key_in(resource, "retention.ms"));
+  const auto coarse =
+      time != changes.end() && !time->second ? read_coarse_retention(cluster, *layout) : RetentionRule();
   const RetryTimer timer(cluster.timeout());
   Figure total;
   std::vector<std::string> topics;
@@ -170,7 +209,7 @@ JsonResult preview_config_change(ClusterConnection& cluster, const ConfigResourc
     RetentionRule before;
     for (const DescribedKey& key : result.configs) before.set(key.name, key.value.value_or(""));
     RetentionRule after = before;
-    for (const DescribedKey& key : result.configs) apply_change(key, resource, changes, after);
+    for (const DescribedKey& key : result.configs) apply_change(key, resource, changes, coarse, after);
     const bool begins_compaction = after.compacts && !before.compacts;
     const bool removes =
         begins_compaction || after.lowers(before, &RetentionRule::ms) || after.lowers(before, &RetentionRule::bytes);

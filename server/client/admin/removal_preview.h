@@ -10,9 +10,8 @@
 // "can_be_undone" is null if that is not known.  The text has both, in sentences.
 namespace muir::server::operations {
 
-// For the deletion of the oldest `offset_count` offsets of a topic.
-boost::json::object preview_record_deletion(ClusterConnection& cluster, const std::string& topic,
-                                            std::int64_t offset_count);
+// For the deletion of the oldest `offset_count` offsets of a topic.  This and the next fail for a protected topic.
+JsonResult preview_record_deletion(ClusterConnection& cluster, const std::string& topic, std::int64_t offset_count);
 
 // Makes the checks of delete_topic(), and describes the topic.
 JsonResult preview_topic_deletion(ClusterConnection& cluster, const std::string& topic, std::string_view accepted);
