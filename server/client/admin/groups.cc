@@ -193,11 +193,20 @@ JsonResult try_delete(ClusterConnection& cluster, const std::string& group_id) {
 }  // namespace
 
 JsonResult list_groups(ClusterConnection& cluster) {
+  // If a broker hangs, its groups move to the others while this waits for it.
+  const auto first = read_layout(cluster, std::vector<std::string>());
+  if (!first) return first.error();
+  const auto failures = cluster.connect_all(first->brokers);
   const auto layout = read_layout(cluster, std::nullopt);
   if (!layout) return layout.error();
   json::array groups;
   std::vector<OperationError> errors;
   for (const auto& broker : layout->brokers) {
+    if (failures.contains(broker.first)) {
+      errors.push_back(
+          unreachable(fmt::format("The groups of broker {} are missing: {}", broker.first, failures.at(broker.first))));
+      continue;
+    }
     const std::string awaited = fmt::format("the groups of broker {}", broker.first);
     cluster.report_progress("Reading " + awaited);
     const auto listed =

@@ -35,6 +35,7 @@ struct ClusterConnection::State {
   Dialer dialer;
   Settings settings;
   std::map<std::string, BrokerClient, std::less<>> clients;  // By address.
+  bool is_aborting = false;                                  // The time of open_all() is over.
 
   ClientResult<BrokerClient*> client(std::string_view address) {
     if (const auto known = clients.find(address); known != clients.end()) {
@@ -57,14 +58,25 @@ struct ClusterConnection::State {
     if (opened)
       clients.emplace(address, std::move(*opened));
     else
-      failures[id] = opened.error().message;
+      failures[id] = is_aborting ? address + " did not respond in time" : opened.error().message;
+  }
+
+  Task<void> abort_at(Sleep& limit) {
+    is_aborting = co_await limit;
+    if (is_aborting) dialer.abort_attempts();
   }
 
   Task<ByBroker> open_all(const ByBroker& addresses) {
+    constexpr std::chrono::seconds kOpeningMax{12};  // By default, a broker that hangs is fenced within this time.
     ByBroker failures;
-    TaskGroup opening;
+    is_aborting = false;
+    Sleep limit(Shard::current()->timers(), Shard::current()->clock().now() + kOpeningMax);
+    TaskGroup opening, limiting;
+    limiting.spawn("limit", abort_at(limit));
     for (const auto& [id, address] : addresses) opening.spawn("connect", open(id, address, failures));
     co_await opening.close();
+    limit.wake();
+    co_await limiting.close();
     co_return failures;
   }
 };

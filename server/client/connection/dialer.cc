@@ -18,6 +18,13 @@ std::optional<NodeAddress> parse_address(const std::string& text) {
   return address;
 }
 
+// A broker that hangs must not use up the one deadline of a detour.
+NodeDialer::Settings settings_for(const Detour* detour) {
+  constexpr std::chrono::seconds kDetourStepMax{5};
+  if (detour == nullptr) return {};
+  return {.setup_timeout = kDetourStepMax, .login_timeout = kDetourStepMax};
+}
+
 }  // namespace
 
 Dialer::Loop::Loop(std::shared_ptr<const NodeSecurity> security, Pool* pool, NodeDialer::Settings settings)
@@ -29,7 +36,8 @@ Dialer::Loop::~Loop() {
 }
 
 void Dialer::Loop::run() {
-  for (ConnectAttempt& attempt : attempts) attempt.cancel();
+  const auto all = attempts;  // One that fails removes itself.
+  for (const auto& attempt : all) attempt->cancel();
   for (const auto& known : connections)
     if (const auto connection = known.lock()) connection->close();
 }
@@ -37,7 +45,9 @@ void Dialer::Loop::run() {
 Dialer::Dialer() : Dialer(std::make_shared<const NodeSecurity>()) {}
 
 Dialer::Dialer(std::shared_ptr<const NodeSecurity> security, std::shared_ptr<const Detour> detour)
-    : security_(std::move(security)), detour_(std::move(detour)), loop_(std::make_shared<Loop>(security_)) {}
+    : security_(std::move(security)),
+      detour_(std::move(detour)),
+      loop_(std::make_shared<Loop>(security_, nullptr, settings_for(detour_.get()))) {}
 
 Dialer::Dialer(std::shared_ptr<const NodeSecurity> security, Pool& pool, NodeDialer::Settings settings)
     : security_(std::move(security)), loop_(std::make_shared<Loop>(security_, &pool, std::move(settings))) {}
@@ -51,15 +61,20 @@ Task<NodeResult<std::shared_ptr<NodeConnection>>> Dialer::open(std::string addre
   if (!parsed) co_return node_error(NodeErrc::unreachable, "an address must be HOST:PORT, not " + address);
   if (loop_->is_interrupted)
     co_return node_error(NodeErrc::unreachable, "cannot connect to " + address + ": interrupted");
-  const auto attempt = loop_->attempts.emplace(loop_->attempts.end());
-  auto connecting = loop_->dialer.connect(std::move(*parsed), *attempt, loop_->client);
+  const auto attempt = loop_->attempts.emplace(loop_->attempts.end(), std::make_shared<ConnectAttempt>());
+  auto connecting = loop_->dialer.connect(std::move(*parsed), **attempt, loop_->client);
   auto connection = co_await connecting;
-  if (!loop_->is_interrupted) loop_->attempts.erase(attempt);  // Loop::run() resumes this task while it iterates.
+  loop_->attempts.erase(attempt);
   if (!connection) co_return connection;
   if (loop_->is_interrupted) (*connection)->close();
   std::erase_if(loop_->connections, [](const auto& known) { return known.expired(); });
   loop_->connections.push_back(*connection);
   co_return connection;
+}
+
+void Dialer::abort_attempts() const {
+  const auto attempts = loop_->attempts;  // One that fails removes itself.
+  for (const auto& attempt : attempts) attempt->abort();
 }
 
 void Dialer::interrupt() const {

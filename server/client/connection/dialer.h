@@ -39,6 +39,9 @@ class Dialer {
   // Does the same inside of wait_for().  Several of these tasks may run at once.
   Task<NodeResult<std::shared_ptr<NodeConnection>>> open(std::string address) const;
 
+  // Makes the calls of open() that are in progress fail soon.
+  void abort_attempts() const;
+
   // Closes all connections and fails every later attempt to connect, so that blocked calls return.  May be called from
   // any thread.
   void interrupt() const;
@@ -59,7 +62,7 @@ class Dialer {
     Shard shard;
     NodeDialer dialer;
     std::optional<PeerAddress> client;
-    std::list<ConnectAttempt> attempts;
+    std::list<std::shared_ptr<ConnectAttempt>> attempts;
     std::vector<std::weak_ptr<NodeConnection>> connections;
     std::atomic<bool> is_interrupted{false};
   };
