@@ -3,6 +3,7 @@
 import concurrent.futures
 import contextlib
 import functools
+import json
 import time
 import unittest
 from collections.abc import Sequence
@@ -10,6 +11,7 @@ from collections.abc import Sequence
 from harness import share_member, tiering
 from harness.cluster.cluster import Node
 from harness.cluster.link_side import Side
+from harness.commands import try_muir
 from harness.console_node import AUTHORIZER
 from harness.injection import Injection
 from harness.polling import eventually, last_result
@@ -101,11 +103,17 @@ class Nodes(Case):
         site.muir("cluster", "wait")
         self.expect_no_alarm("a rolling restart", healthy, [(before, LONG), (during, 1)])
         self.move_slowly()
+        site.hosts[0].create("acme", "listeners=ONE")
+        as_tenant = ["-o", "json", "-b", site.hosts[0].addresses["ONE"]]
+        eventually("the tenant is served", lambda: try_muir("cluster", "health", *as_tenant).returncode == 0, pause=0.5)
+        self.assertNotRegex(try_muir("doctor", *as_tenant).stdout, "single-controller|no-undelete")
         for node in second, third:
             node.kill()
         things = {CLUSTER: "degraded", Thing("broker", "2"): "down", Thing("disks", "2"): "", Thing("voter", "2"): "",
-                  Thing("topic", "open-safe"): "", Thing("topic", "open-single"): ""}
+                  Thing("topic", "open-single"): "offline"}
         self.expect_no_all_clear("there is no quorum", things, ["AbnormalControllerState"])
+        health = json.loads(try_muir("cluster", "health", *as_tenant).stdout)
+        self.assertEqual((health["state"], health["has_active_controller"]), ("unknown", None))
 
     def move_slowly(self) -> None:
         topic = self.site.topic("open-moving", [1], {"follower.replication.throttled.replicas": "*"})

@@ -131,7 +131,7 @@ class Scenario(Session):
             lags = (None, None, None) if kind == "share" else (8, 6, 2)
             wanted = {"type": kind, "state": "Stable", "members": members, "lag": lags[0],
                       "offsets": offsets((None, lags[1]), (None, lags[2]))}
-            self.shows(f"group describe {kind}", wanted, f"orders 0 - 6 {lags[1] or '-'} {member.id}", before=member.heartbeat)
+            self.shows(f"group describe {kind}", wanted, f"orders 0 - 6 {lags[1] or 'unknown'} {member.id}", before=member.heartbeat)
             self.fails(f"group reset-offsets {kind} --topic orders --to-latest --execute", "has members")
             self.fails(f"group delete {kind} --yes", "NON_EMPTY_GROUP")
             member.leave()

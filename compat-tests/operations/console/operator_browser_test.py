@@ -56,6 +56,7 @@ class Operator(InBrowser):
         self.submit("Delete tenant", typed="acme")
         browser.find("dd", "to be deleted")
         browser.find(".note", time.strftime("%Y-%m-%d", time.gmtime(self.node.get("tenants/acme")["delete_at_ms"] / 1000)))
+        self.assertIn("acme\tsuspended\tto be deleted: ", self.node.host.tenant("list"))
         browser.click("main button", "Resume")
         browser.find("dialog p", "cancels the deletion")
         browser.click("dialog button", "Resume")
@@ -140,7 +141,9 @@ class Operator(InBrowser):
         browser.find("dialog strong", "200 offsets. It cannot be undone.")
         self.node.must("PUT", "protections/audit")
         self.open("topics/audit")
-        self.expect_rejection("Unprotect in the console", "Delete topic", typed="audit")
+        browser.click("main button", "Delete topic")
+        browser.find("dialog .error", "Unprotect in the console")
+        self.expect_failed_request(400)
 
     def test_the_topic_of_a_coordinator_is_guarded(self) -> None:
         self.node.create_topic("read")

@@ -56,7 +56,7 @@ def troubles_of(client: Client, node_id: int = 1) -> dict[str, dict[str, str]]:
     """Returns one trouble of each kind.  Unlike `muir cluster health`, it does not wait for other brokers."""
     resource = {"resource_type": tiering.BROKER_RESOURCE, "resource_name": str(node_id), "configuration_keys": ["@troubles"]}
     entries = client.call("DescribeConfigs", resources=[resource]).results[0].configs
-    return {entry.value: {one.name: one.value for one in entry.synonyms} for entry in entries}
+    return {entry.value: {one.name: one.value for one in entry.synonyms} for entry in entries if entry.name == "@troubles"}
 
 
 def wait_for_troubles(broker: Broker, kinds: set[str], provoke: Callable[[], object] = lambda: None) -> dict[str, dict[str, str]]:

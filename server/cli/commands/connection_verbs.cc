@@ -15,7 +15,8 @@ struct ConnectionOptions {
 };
 
 constexpr const char* kNoConnectionMatches =
-    "No connection matches. --user takes a name without User:, and the operator needs --tenant for a tenant's user.";
+    "No connection matches. If you have given --user: it takes a name without User:, and the operator needs --tenant "
+    "for a tenant's user.";
 
 void show_connections(const boost::json::value& result, Report& report) {
   const auto& connections = result.at("connections");

@@ -334,11 +334,19 @@ ClientResult<> TenantCommand::Options::list() const {
   json::object result;
   json::array& tenants = result["tenants"].emplace_array();
   for (const auto& [tenant, state] : *states) {
-    const auto problem = problems.find(tenant);
-    if (!prints_json)
-      fmt::print("{}\t{}{}\n", tenant, state, problem == problems.end() ? "" : "\t" + escape_controls(problem->second));
-    tenants.push_back(json::object{{"name", tenant}, {"state", state}});
-    if (problem != problems.end()) tenants.back().as_object()["problem"] = problem->second;
+    json::object& row = tenants.emplace_back(json::object{{"name", tenant}, {"state", state}}).as_object();
+    std::string remark;
+    if (state != "active" || problems.contains(tenant)) {
+      const auto keys = client->describe(tenant);
+      if (!keys) return keys.error();
+      const json::value status =
+          operations::tenant_json(tenant, keys->value_or(ConfigMap{{"state", state}})).at("status");
+      if (status.at("state") != json::string(state) && state != "deleted") {
+        row["status"] = status;
+        remark = escape_controls(fmt::format("{}: {}", cell_text(status.at("state")), reason_text(status)));
+      }
+    }
+    if (!prints_json) fmt::print("{}\t{}{}{}\n", tenant, state, remark.empty() ? "" : "\t", remark);
   }
   if (prints_json) print_tenant_json(result);
   return {};

@@ -8,6 +8,7 @@
 #include "server/client/admin/configs.h"
 #include "server/client/admin/json_values.h"
 #include "server/client/status/figure.h"
+#include "server/config/tenant_resource.h"
 #include "server/runtime/troubles.h"
 #include "wire/schema/describe_configs_request.h"
 #include "wire/schema/describe_configs_response.h"
@@ -32,7 +33,7 @@ json::object trouble_json(std::int32_t broker_id,
 }  // namespace
 
 json::array read_troubles(ClusterConnection& cluster, const ClusterLayout& layout, const std::set<std::int32_t>& silent,
-                          std::vector<OperationError>& errors) {
+                          std::vector<OperationError>& errors, bool* is_of_tenant) {
   auto brokers = layout.brokers;
   for (const std::int32_t id : silent) brokers.erase(id);
   auto failures = cluster.connect_all(brokers);
@@ -50,8 +51,10 @@ json::array read_troubles(ClusterConnection& cluster, const ClusterLayout& layou
     const auto& result = response->results.front();
     if (result.error_code != wire::ErrorCode::NONE)
       errors.push_back(refused(result.error_code, "the troubles of the brokers"));
-    for (const auto& entry : result.configs)
+    for (const auto& entry : result.configs) {
       if (entry.name == kTroublesKey) all.push_back(trouble_json(id, entry));
+      if (entry.name == kOwnTenant && is_of_tenant != nullptr) *is_of_tenant = true;
+    }
   }
   for (const auto& [id, reason] : failures)
     errors.push_back(unreachable(fmt::format("The troubles of broker {} are unknown: {}", id, reason)));

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "server/client/admin/configs.h"
+#include "server/client/admin/metadata_quorum.h"
 #include "wire/base/java_integer.h"
 #include "wire/schema/describe_configs_request.h"
 #include "wire/schema/describe_configs_response.h"
@@ -45,6 +46,10 @@ OperationResult<ClusterView> ClusterView::read(ClusterConnection& cluster,
     if (!view.layout.brokers.contains(id)) continue;
     view.silent_brokers.insert(id);
     view.errors.push_back(unreachable(fmt::format("Broker {} does not respond: {}", id, reason)));
+  }
+  if (!lacks_controller && !view.silent_brokers.empty()) {
+    const auto quorum = read_quorum(cluster);
+    view.lacks_controller_ = !quorum && means_no_controller(quorum.error());
   }
   view.read_minimums(cluster, topics_with(view.layout, std::mem_fn(&PartitionLayout::is_under_replicated)));
   // The request for the moves would wait for a controller that may have ended with the silent brokers.

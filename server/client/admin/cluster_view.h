@@ -17,7 +17,8 @@ namespace muir::server::operations {
 class ClusterView {
  public:
   // Reads these topics, or all, and connects to each broker.  Only if a replica is not in sync, it also reads settings
-  // and reassignments.  `lacks_controller` says that none has responded to the caller.
+  // and reassignments, and only if a broker is silent, the quorum.  `lacks_controller` says that the caller has found
+  // no active controller.
   static OperationResult<ClusterView> read(ClusterConnection& cluster,
                                            const std::optional<std::vector<std::string>>& topics,
                                            bool lacks_controller = false);

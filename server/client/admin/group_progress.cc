@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "server/client/admin/whole_view.h"
 #include "server/client/status/judging.h"
 #include "wire/base/clock.h"
@@ -29,6 +31,7 @@ OperationResult<GroupProgress> GroupProgress::read(ClusterConnection& cluster, c
   std::vector<PartitionKey> keys;
   for (const auto& [name, topic] : layout->topics) {
     if (const auto found = layout->topic(name); !found) progress.errors_.push_back(found.error());
+    if (topic.error_code == wire::ErrorCode::TOPIC_AUTHORIZATION_FAILED) progress.hidden_topics_.insert(name);
     for (const auto& [index, partition] : topic.partitions) keys.emplace_back(name, index);
   }
   progress.ends_ = read_offsets(cluster, *layout, keys, kLatestTimestamp);
@@ -61,13 +64,14 @@ void GroupProgress::read_ages(ClusterConnection& cluster, const ClusterLayout& l
 GroupProgress::Progress GroupProgress::progress_of(const GroupState& group, const PartitionKey& key) const {
   const GroupState::Position& position = group.positions.at(key);
   const std::int64_t start = starts_.of(key), end = ends_.of(key), first_unread = std::max(position.offset, start);
-  Figure lag = Figure::exact_or_unknown(start < 0 ? -1 : std::max<std::int64_t>(end - first_unread, 0),
-                                        "A leader has not told its offsets.");
+  const char* const why = hidden_topics_.contains(key.first) ? "This user may not describe the topic."
+                                                             : "A leader has not told its offsets.";
+  Figure lag = Figure::exact_or_unknown(start < 0 ? -1 : std::max<std::int64_t>(end - first_unread, 0), why);
   // A share group without a start offset will usually begin at the end.
   if (position.lag >= 0 || (group.is_share_group() && position.offset < 0 && lag.value() > 0))
     lag = Figure::exact_or_unknown(position.lag, "The group has not chosen where it begins.");
   const bool has_age = lag.value() > 0 && start >= 0;
-  const Figure ageless = lag.value() > 0 ? Figure::exact_or_unknown(-1, "A leader has not told its offsets.") : lag;
+  const Figure ageless = lag.value() > 0 ? Figure::exact_or_unknown(-1, why) : lag;
   const Figure old_offsets = has_age ? ages_.offsets_older_than(key, first_unread, kBehindSeconds) : ageless;
   return {lag, has_age ? ages_.seconds_of(key, first_unread) : ageless,
           judge_reading({!group.members.empty(), position.offset >= 0, lag, old_offsets})};
@@ -98,7 +102,12 @@ void GroupProgress::add_figures(const GroupState& group, boost::json::object& ro
   };
   if (!group.exists()) add_unknown("The coordinator has not described the group.");
   if (may_lack_topics_ && group.members.empty()) add_unknown("Topics of the group may be hidden from this user.");
-  for (const auto& [key, position] : group.positions) add(progress_of(group, key));
+  for (const auto& [key, position] : group.positions) {
+    Progress part = progress_of(group, key);
+    if (part.status.level < total.status.level && !group.members.empty() && !part.status.reason.empty())
+      part.status.reason = fmt::format("In {}-{}: {}", key.first, key.second, part.status.reason);
+    add(part);
+  }
   total.status = judge_group(group.state, !group.members.empty(), total.status);
   total.add_to(row);
   row["is_partial"] = !total.lag.is_exact();

@@ -37,6 +37,7 @@ class GroupProgress {
 
   PartitionOffsets starts_, ends_;
   LagAges ages_;
+  std::set<std::string> hidden_topics_;
   bool may_lack_topics_ = false;
   std::vector<OperationError> errors_;
 };

@@ -36,7 +36,8 @@ OperationResult<HealthFacts> read_with_quorum(ClusterConnection& cluster, const 
   facts.view = std::move(*view);
   std::ranges::copy(facts.view.errors, std::back_inserter(facts.errors));
   std::vector<OperationError> errors;
-  facts.troubles = read_troubles(cluster, facts.view.layout, facts.view.silent_brokers, errors);
+  facts.troubles = read_troubles(cluster, facts.view.layout, facts.view.silent_brokers, errors, &facts.is_of_tenant);
+  if (facts.is_of_tenant) facts.has_active_controller.reset();  // The quorum of a tenant is made up.
   for (const OperationError& failure : errors) {
     // With Describe on the cluster, which the quorum needs too, the rejection has the kinds of the troubles.
     const bool is_denied = failure.code == wire::ErrorCode::CLUSTER_AUTHORIZATION_FAILED;
@@ -178,6 +179,8 @@ JsonResult check_cluster_health(ClusterConnection& cluster) {
   if (has_controller == false)
     Figure(std::ssize(facts->view.layout.brokers), Figure::State::old, "No controller fences brokers.")
         .add_to(health, "broker_count");
+  if (has_controller != true)
+    Figure::exact_or_unknown(-1, "No controller has described the quorum.").add_to(health, "missing_controllers");
   add_counts(*facts, partitions, whole, health);
   health["partitions"] = std::move(unusual);
   health["offline_partitions"] = std::move(partitions.offline);

@@ -17,10 +17,11 @@ struct HealthFacts {
   std::set<std::int32_t> missing_brokers() const;
 
   ClusterView view;
-  std::optional<bool> has_active_controller;   // Nothing if the client may not describe the quorum.
+  std::optional<bool> has_active_controller;   // Nothing if the client does not see the quorum.
   std::set<std::int32_t> missing_controllers;  // Voters that do not fetch from the active controller.
   boost::json::array troubles;                 // See broker_troubles.h.
   bool knows_troubles = true;
+  bool is_of_tenant = false;           // The client sees neither the real controllers nor the disks.
   std::vector<OperationError> errors;  // Why something is missing or not known.
 };
 

@@ -103,6 +103,7 @@ class Examination {
     troubles_ = std::move(health->troubles);
     if (view.silent_brokers.empty()) add_groups(cluster);
     add_facts(cluster);
+    if (health->is_of_tenant) facts_.voter_count = 0;
     add_tenants(cluster);
     add_links(cluster);
     auto clock_errors = read_clock_errors(cluster, state_);
@@ -113,7 +114,8 @@ class Examination {
       if (is_muir) subjects_.back().problem = describe_old_clients(cluster, address);
       // A broker describes its own keys only if they are set.
       auto& values = subjects_.back().settings.values;
-      if (is_muir && !values.empty()) values.emplace("muir.undelete.retention.ms", "0");
+      if (health->is_of_tenant) subjects_.back().has_full_disk = false;
+      if (is_muir && !values.empty() && !health->is_of_tenant) values.emplace("muir.undelete.retention.ms", "0");
     }
     if (has_tenants_) add_shared_trust(cluster);
     for (const auto& [name, topic] : state_.layout.topics)

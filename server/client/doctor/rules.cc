@@ -373,7 +373,7 @@ const Rule kTenantRules[] = {
     {"tenant-problem", error,
      [](Of s, In) { return when(!s.problem.empty(), s.problem); },
      "The brokers reject the clients of the tenant, or their records.",
-     "Restore its encryption key, or correct the setting or raise the limit with muir tenant alter."},
+     "Raise the limit or correct the setting that the finding names with muir tenant alter, or restore the key that it names."},
     {"shared-trust", error,
      [](Of s, In) { return when(!s.shared_trust.empty(), s.shared_trust); },
      "Nothing tells the clients of these tenants apart. Muir 0.3.0 lets them use both, and later releases reject them.",

@@ -43,6 +43,7 @@ wire::DescribeConfigsResponse describe_own_troubles(const Tenant& tenant, std::s
   auto& result = response.results.emplace_back();
   result.resource_type = static_cast<std::int8_t>(ConfigResourceType::BROKER);
   result.resource_name = broker_id;
+  result.configs.push_back({.name = kOwnTenant});  // Tells the client that it is the user of a tenant.
   if (tenant.refusal_of_records().empty()) return response;
   const TroubleKind& kind = kind_of_trouble(Job::full_disk);
   result.configs.push_back({.name = kTroublesKey, .value = kind.name});

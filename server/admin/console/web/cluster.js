@@ -109,9 +109,11 @@ export async function brokersScreen(view, id) {
     { title: "Address", value: (broker) => `${broker.host}:${broker.port}`, format: code },
     { title: "Rack", value: (broker) => broker.rack, format: format.text },
     statusColumn(),
-    numberColumn("Partitions", "replica_count"),
-    numberColumn("Logs", "size_bytes", format.bytes),
-    { title: "Fullest disk", format: (_, broker) => broker.fullest && usageBar(broker.fullest) },
+    ...(session.tenant ? [] : [
+      numberColumn("Partitions", "replica_count"),
+      numberColumn("Logs", "size_bytes", format.bytes),
+      { title: "Fullest disk", format: (_, broker) => broker.fullest && usageBar(broker.fullest) },
+    ]),
     reasonColumn,
   ], []);
   let [brokers, dirs] = [[], []];

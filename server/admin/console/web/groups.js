@@ -81,7 +81,7 @@ export async function groupsScreen(view, id) {
   if (id === undefined) return [heading("Groups"), groupsCard(view)];
   const summary = stack();
   const chart = lineChart("Lag", ["total"], format.count);
-  const offsets = table(OFFSET_COLUMNS, [], { empty: "The group has no offsets." });
+  const offsets = table(OFFSET_COLUMNS, [], { empty: "No offset was found." });
   const members = table(MEMBER_COLUMNS, [], { empty: "The group has no members." });
 
   const group = await view.load(INTERVAL_MS, ["groups", id], {}, (shown) => {

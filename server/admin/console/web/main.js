@@ -125,7 +125,7 @@ async function showClusterName() {
 async function loadSession(view) {
   Object.assign(session, await get(view, ["console"]));
   showClusterName();
-  for (const name of ["tenants", "links"]) links.find((link) => link.hash === route(name)).hidden = Boolean(session.tenant);
+  for (const name of ["tenants", "links", "quorum"]) links.find((link) => link.hash === route(name)).hidden = Boolean(session.tenant);
   links.find((link) => link.hash === route("usage")).textContent = session.tenant ? "Usage" : "Usage of tenants";
   document.getElementById("sign-out").hidden = !session.user;
   document.getElementById("mode").textContent = [

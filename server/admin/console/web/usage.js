@@ -58,7 +58,7 @@ function monthCard(view, path) {
     const [year, month] = chosen.split("-").map(Number);
     const period = { from: Date.UTC(year, month - 1), to: Date.UTC(year, month) };
     const shown = /^\d{4}-\d\d$/.test(chosen) && await get(view, path, period).then(periodTable, (error) => errorBox(error.message));
-    if (chosen === field.control.value) replace(result, shown);
+    if (chosen === field.control.value && !view.signal.aborted) replace(result, shown);
   }
   load();
   return card("Usage for the bill", el("div", { class: "toolbar" }, field), result);
