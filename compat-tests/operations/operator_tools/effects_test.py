@@ -67,6 +67,17 @@ class Effects(unittest.TestCase):
                 self.set("--topic orders", "retention.ms=-1")
                 self.expect_stop("config delete --topic orders retention.ms", f"up to {count} offsets")
 
+    def test_a_time_among_deleted_records_selects_none_of_the_later_ones(self) -> None:
+        """The broker finds no offset for that time while the segment of the deleted records exists."""
+        self.start({"log.initial.task.delay.ms": str(100 * HOUR_MS)})
+        self.muir("topic create rolled -c segment.ms=60000")
+        for age_ms in 3 * HOUR_MS, 0:
+            self.node.produce("rolled", 0, [b"x"] * 10, int(time.time() * 1000) - age_ms)
+        self.muir("topic delete-records rolled --before-offset 10 --yes")
+        self.expect_stop("topic delete-records rolled --before-time 4h", "This deletes 0 offsets")
+        reset = json.loads(self.muir("group reset-offsets readers --topic rolled --to-time 4h -o json"))
+        self.assertEqual(reset["offsets"][0]["new_offset"], 10)
+
     def test_a_protected_topic_has_no_preview(self) -> None:
         self.start({})
         self.muir("topic protect ord*")

@@ -1,6 +1,7 @@
 #include "server/client/connection/cluster_layout.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -64,6 +65,44 @@ void ask_leader(ClusterConnection& cluster, const std::string& address, const wi
       found.offsets[key] = partition.offset;
       if (request.unknown_tagged_fields.find(kUploadWaitTag)) found.upload_waits_ms[key] = partition.timestamp;
     }
+  }
+}
+
+// Removes the partitions of a request that do not match.  Returns whether any is left.
+template <class Predicate>
+bool keep_partitions(wire::ListOffsetsRequest& request, std::int64_t timestamp, const Predicate& matches) {
+  for (auto& topic : request.topics) {
+    std::erase_if(topic.partitions,
+                  [&](const auto& one) { return !matches(PartitionKey(topic.name, one.partition_index)); });
+    for (auto& partition : topic.partitions) partition.timestamp = timestamp;
+  }
+  std::erase_if(request.topics, [](const auto& topic) { return topic.partitions.empty(); });
+  return !request.topics.empty();
+}
+
+// A broker also finds no offset for a time if the first record of that time is deleted and its segment is still there.
+// Later records exist then, and the partition gets its first offset.
+void find_after_deleted_records(ClusterConnection& cluster, const std::string& address,
+                                wire::ListOffsetsRequest request, std::int64_t timestamp, PartitionOffsets& found) {
+  constexpr std::int64_t kLargestTimestamp = -3;
+  const auto is_doubtful = [&found](const PartitionKey& key) {
+    return found.offsets.contains(key) && found.of(key) < 0;
+  };
+  if (!keep_partitions(request, kLargestTimestamp, is_doubtful)) return;
+  const auto largest = cluster.call<wire::ListOffsetsResponse>(address, request);
+  std::set<PartitionKey> older;
+  for (const auto& topic : largest ? largest->topics : decltype(largest->topics)())
+    for (const auto& one : topic.partitions)
+      if (one.error_code == ErrorCode::NONE && one.timestamp < timestamp)
+        older.emplace(topic.name, one.partition_index);
+  // The search is repeated first, because the record may just have arrived.
+  for (const std::int64_t wanted : {timestamp, kEarliestTimestamp}) {
+    if (!keep_partitions(request, wanted,
+                         [&](const PartitionKey& key) { return is_doubtful(key) && !older.contains(key); }))
+      return;
+    for (const auto& topic : request.topics)
+      for (const auto& one : topic.partitions) found.offsets.erase(PartitionKey(topic.name, one.partition_index));
+    ask_leader(cluster, address, request, found);
   }
 }
 
@@ -150,6 +189,7 @@ PartitionOffsets read_offsets(ClusterConnection& cluster, const ClusterLayout& l
     if (timestamp == kLatestTieredTimestamp) request.unknown_tagged_fields.add(kUploadWaitTag, {});
     request.timeout_ms = cluster.broker_timeout_ms();
     ask_leader(cluster, layout.brokers.at(leader), request, found);
+    if (timestamp > 0) find_after_deleted_records(cluster, layout.brokers.at(leader), request, timestamp, found);
   }
   return found;
 }

@@ -39,8 +39,10 @@ void LagAges::take(const std::map<Key, std::int64_t>& offsets) {
     if (!is_pending(steps)) continue;
     const auto found = offsets.find(key);
     steps.has_failed = found == offsets.end();
-    if (!steps.has_failed)
-      steps.first_newer.push_back(found->second < 0 ? steps.end : std::min(found->second, steps.end));
+    if (steps.has_failed) continue;
+    // No offset after a round that has found one: the first record of this time is deleted, so all others are newer.
+    const bool has_newer = !steps.first_newer.empty() && steps.first_newer.back() < steps.end;
+    steps.first_newer.push_back(found->second >= 0 ? std::min(found->second, steps.end) : has_newer ? 0 : steps.end);
   }
   ++round_;
 }

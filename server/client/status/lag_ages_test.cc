@@ -40,6 +40,15 @@ TEST(LagAges, AreLowerBoundsThatAreCloseForOrderedRecords) {
   }
 }
 
+TEST(LagAges, DoNotTakeADeletedRecordForAnOldOne) {
+  LagAges ages;
+  ages.add_reader(kAgedPartition, 10, 1000);
+  ages.take({{kAgedPartition, 500}});
+  ages.take({{kAgedPartition, -1}});
+  EXPECT_TRUE(ages.pending().empty());
+  EXPECT_EQ(ages.seconds_of(kAgedPartition, 10).value(), 15);
+}
+
 TEST(LagAges, NeedNoRequestForOneOffset) {
   LagAges ages;
   ages.add_reader(kAgedPartition, 9, 10);
