@@ -119,7 +119,7 @@ void show_group(const json::value& result, Report& report) {
                              {"Assignor", "assignor"},
                              {"Coordinator", "coordinator_id"},
                              {"Lag", "lag"},
-                             {"Lag in seconds", "lag_seconds"},
+                             {"Lag seconds", "lag_seconds"},
                              {"Progress", "status"},
                              {"Reason", "status", reason_text}});
   if (!result.at("members").as_array().empty()) {

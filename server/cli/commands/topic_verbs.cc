@@ -177,7 +177,6 @@ std::string healthy_text(const json::value& state) {
 void show_health(const json::value& result, Report& report) {
   report.add_fields(result, {{"Healthy", "state", healthy_text,
                               [](const json::value& health) { return !health.at("is_healthy").as_bool(); }},
-                             {"Reason", "status", reason_text},
                              {"Brokers", "broker_count"},
                              {"Missing brokers", "missing_brokers"},
                              {"Active controller", "has_active_controller"},
@@ -188,6 +187,7 @@ void show_health(const json::value& result, Report& report) {
                              {"Below minimum", "below_minimum_count"},
                              {"Under-replicated", "under_replicated_count"},
                              {"Moving", "moving_count"}});
+  if (!result.at("is_healthy").as_bool()) report.add_sentence(reason_text(result.at("status")));
   if (!result.at("partitions").as_array().empty())
     report.add_table(result.at("partitions"), with_replicas({{"STATE", "status"}, {"TOPIC", "topic"}}));
   if (const json::value& tenants = result.at("tenant_problems"); !tenants.as_array().empty())
