@@ -156,7 +156,8 @@ def check_alerts(scrapes: Sequence[tuple[dict[str, float], int]], wanted: str) -
                                                   for scrape, count in scrapes)}
               for name in {name for scrape, _ in scrapes for name in scrape}]
     seconds = 30 * (sum(count for _, count in scrapes) - 1)
-    firing = f'ALERTS{{alertstate="firing",alertname="{wanted}"}}' if wanted else f'last_over_time(ALERTS{{alertstate="firing"}}[{seconds}s])'
+    ever = f'last_over_time(ALERTS{{alertstate="firing"}}[{seconds}s])'
+    firing = f'ALERTS{{alertstate="firing",alertname="{wanted}"}}' if wanted else ever
     check = {"expr": f"group by (alertname) ({firing})", "eval_time": f"{seconds}s",
              "exp_samples": [{"labels": f'{{alertname="{wanted}"}}', "value": 1}] if wanted else []}
     with tempfile.TemporaryDirectory() as folder:

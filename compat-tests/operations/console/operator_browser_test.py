@@ -187,7 +187,8 @@ class Operator(InBrowser):
 
     def test_signing_out_makes_the_browser_forget_the_password(self) -> None:
         status = """const [done] = arguments;
-            fetch(new URL("api/v1/console", location.origin), {signal: AbortSignal.timeout(5000)}).then(one => done(one.status), () => done(0))"""
+            fetch(new URL("api/v1/console", location.origin), {signal: AbortSignal.timeout(5000)})
+                .then(one => done(one.status), () => done(0))"""
         self.open("topics")
         self.credentials = ""
         self.open("topics")

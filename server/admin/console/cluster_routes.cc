@@ -83,7 +83,7 @@ JsonResult delete_topic(ApiCall& call) {
   if (auto valid = call.arguments.finish(); !valid) return valid.error();
   if (!is_dry_run) return operations::delete_topic(call.cluster, call.name, accepted);
   const JsonResult removal = operations::preview_topic_deletion(call.cluster, call.name, accepted);
-  if (!removal) return removal;
+  if (!removal) return removal.error();
   return json::object{{"name", call.name}, {"removal", *removal}};
 }
 
@@ -113,7 +113,7 @@ JsonResult alter_configs(ApiCall& call) {
   JsonResult result = operations::alter_configs(call.cluster, {Type, call.name}, changes, "", is_dry_run);
   if (!result || !is_dry_run) return result;
   const JsonResult removal = operations::preview_config_change(call.cluster, {Type, call.name}, changes);
-  if (!removal) return removal;
+  if (!removal) return removal.error();
   result->as_object()["removal"] = *removal;
   return result;
 }

@@ -60,7 +60,7 @@ void warn_about_misspelled_key(const std::string& key) {
 JsonResult change_settings(ClusterConnection& cluster, const operations::ConfigResource& resource,
                            const operations::ConfigChanges& changes, const ConfigOptions& options) {
   const JsonResult removal = options.is_confirmed ? json::value() : preview_config_change(cluster, resource, changes);
-  if (!removal) return removal;
+  if (!removal) return removal.error();
   JsonResult result = alter_configs(cluster, resource, changes, options.accepted, !removal->is_null());
   if (!result || removal->is_null()) return result;
   return invalid_argument(cell_text(removal->at("text")) + " Add --yes to do it.");

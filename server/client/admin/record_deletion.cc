@@ -126,7 +126,7 @@ JsonResult delete_records(ClusterConnection& cluster, const RecordDeletion& dele
       {"name", json_text(deletion.topic)}, {"is_dry_run", deletion.is_dry_run}, {"offsets", std::move(offsets)}};
   if (!deletion.is_dry_run) return result;
   const JsonResult removal = preview_record_deletion(cluster, deletion.topic, count);
-  if (!removal) return removal;
+  if (!removal) return removal.error();
   result["removal"] = *removal;
   return result;
 }

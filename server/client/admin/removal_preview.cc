@@ -49,7 +49,7 @@ struct RetentionRule {
 };
 
 // Kafka's ConfigSource of the level that a change is made on.  A lower one takes precedence.
-std::int8_t source_of(const ConfigResource& resource) {
+int source_of(const ConfigResource& resource) {
   return resource.type == ConfigResource::Type::topic ? 1 : resource.name.empty() ? 3 : 2;
 }
 

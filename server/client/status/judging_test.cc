@@ -26,21 +26,21 @@ TEST(PartitionJudgement, PutsWhatRejectsWritesFirstAndExcusesOnlyAKnownMove) {
 }
 
 TEST(PartitionJudgement, IsOkExactlyIfAllReplicasAreKnownToBeInSync) {
-  std::mt19937 random(91);
-  const auto some_brokers = [&random] {
+  const auto some_brokers = [](std::mt19937& random) {
     std::vector<std::int32_t> ids{1, 2, 3};
     std::erase_if(ids, [&random](std::int32_t) { return random() % 3 == 0; });
     return ids;
   };
-  for (int round = 0; round < 10'000; ++round) {
-    PartitionFacts facts{-1, {1, 2, 3}, some_brokers(), random() % 4, some_brokers(), random() % 4 == 0};
+  for (unsigned seed = 0; seed < 10'000; ++seed) {
+    std::mt19937 random(seed);
+    PartitionFacts facts{-1, {1, 2, 3}, some_brokers(random), random() % 4, some_brokers(random), random() % 4 == 0};
     if (!facts.isr.empty()) facts.leader = facts.isr.front();
     const std::set<std::int32_t> silent{static_cast<std::int32_t>(random() % 8)};
     const bool is_whole =
         facts.isr.size() == 3 && !facts.may_be_outdated && std::ranges::count(facts.isr, *silent.begin()) == 0;
     const Judgement judgement = judge_partition(facts, silent);
-    ASSERT_EQ(judgement.level == Level::ok, is_whole) << round;
-    ASSERT_TRUE(std::ssize(facts.isr) >= *facts.isr_min || judgement.level == Level::error) << round;
+    ASSERT_EQ(judgement.level == Level::ok, is_whole) << seed;
+    ASSERT_TRUE(std::ssize(facts.isr) >= *facts.isr_min || judgement.level == Level::error) << seed;
   }
 }
 
@@ -80,8 +80,8 @@ TEST(TenantJudgement, NamesAPendingDeletionAndTheLimitOfBytes) {
 }
 
 TEST(Figures, NeverTurnAnUnknownTermIntoAnExactSumOrZero) {
-  std::mt19937 random(91);
-  for (int round = 0; round < 1000; ++round) {
+  for (unsigned seed = 0; seed < 1000; ++seed) {
+    std::mt19937 random(seed);
     Figure sum;
     std::int64_t known = 0;
     bool has_unknown = false;
@@ -96,10 +96,10 @@ TEST(Figures, NeverTurnAnUnknownTermIntoAnExactSumOrZero) {
     const auto state = !has_unknown ? Figure::State::exact
                        : known > 0  ? Figure::State::at_least
                                     : Figure::State::unknown;
-    ASSERT_EQ(state_of_figure(row, "lag"), state) << round;
+    ASSERT_EQ(state_of_figure(row, "lag"), state) << seed;
     ASSERT_EQ(row.at("lag"), state == Figure::State::unknown ? boost::json::value() : boost::json::value(known))
-        << round;
-    ASSERT_EQ(sum.reason(), has_unknown ? "why" : "") << round;
+        << seed;
+    ASSERT_EQ(sum.reason(), has_unknown ? "why" : "") << seed;
   }
 }
 

@@ -21,11 +21,11 @@ void search_ages(LagAges& ages, const std::vector<std::int64_t>& seconds, int ro
 }
 
 TEST(LagAges, AreLowerBoundsThatAreCloseForOrderedRecords) {
-  std::mt19937 random(91);
-  for (int round = 0; round < 2000; ++round) {
+  for (unsigned seed = 0; seed < 2000; ++seed) {
+    std::mt19937 random(seed);
     std::vector<std::int64_t> seconds(2 + random() % 20);
     for (std::int64_t& age : seconds) age = static_cast<std::int64_t>(random() % (1U << random() % 13));
-    const bool is_ordered = round % 2 == 0;
+    const bool is_ordered = seed % 2 == 0;
     if (is_ordered) std::ranges::sort(seconds, std::greater());
     const std::vector positions{random() % (seconds.size() - 1), random() % (seconds.size() - 1)};
     LagAges ages;
@@ -34,8 +34,8 @@ TEST(LagAges, AreLowerBoundsThatAreCloseForOrderedRecords) {
     search_ages(ages, seconds);
     for (const auto position : positions) {
       const Figure age = ages.seconds_of(kAgedPartition, static_cast<std::int64_t>(position));
-      ASSERT_LE(age.value(), seconds[position]) << round;
-      ASSERT_TRUE(!is_ordered || seconds[position + 1] <= std::max<std::int64_t>(4 * age.value(), 15)) << round;
+      ASSERT_LE(age.value(), seconds[position]) << seed;
+      ASSERT_TRUE(!is_ordered || seconds[position + 1] <= std::max<std::int64_t>(4 * age.value(), 15)) << seed;
     }
   }
 }

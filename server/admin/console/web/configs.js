@@ -33,7 +33,7 @@ function valueOf(config, value) {
 }
 
 // A description has names in backquotes.
-const descriptionOf = (config) => el("small", {}, (config.description ?? "").split("`").map((part, index) => (index % 2 ? code(part) : part)));
+const descriptionOf = (config) => el("small", {}, (config.description ?? "").split("`").map((part, index) => (index % 2 ? code(part) : wrappable(part))));
 
 function valueField(config) {
   const readable = muted(inUnits(config.name, config.value));
