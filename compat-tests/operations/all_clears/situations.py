@@ -94,6 +94,7 @@ class Nodes(Case):
         third.start()
         site.wait_until_healthy()
         with frozen(third):
+            self.assertNotIn("TLS", str(site.api.call("GET", "cluster")))
             self.expect_absence("hung")
         site.wait_until_healthy()
         before = self.scrape()
@@ -112,6 +113,7 @@ class Nodes(Case):
         things = {CLUSTER: "degraded", Thing("broker", "2"): "down", Thing("disks", "2"): "", Thing("voter", "2"): "",
                   Thing("topic", "open-single"): "offline"}
         self.expect_no_all_clear("there is no quorum", things, ["AbnormalControllerState"])
+        self.assertNotIn(site.nodes[0].address, str(site.api.get("cluster/health")["warnings"]))
         health = json.loads(try_muir("cluster", "health", *as_tenant).stdout)
         self.assertEqual((health["state"], health["has_active_controller"]), ("unknown", None))
 
