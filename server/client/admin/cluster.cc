@@ -5,12 +5,11 @@
 #include <fmt/format.h>
 
 #include "server/client/admin/json_values.h"
+#include "server/client/admin/nodes.h"
 #include "server/client/connection/broker_client.h"
 #include "server/client/status/judging.h"
 #include "wire/schema/api_versions_request.h"
 #include "wire/schema/api_versions_response.h"
-#include "wire/schema/describe_cluster_request.h"
-#include "wire/schema/describe_cluster_response.h"
 #include "wire/schema/describe_log_dirs_request.h"
 #include "wire/schema/describe_log_dirs_response.h"
 
@@ -19,8 +18,7 @@ namespace {
 
 using wire::ErrorCode;
 
-constexpr std::int16_t kFencedBrokersVersion = 2;  // Of DescribeCluster (KIP-1073).
-constexpr std::int16_t kFeaturesVersion = 4;       // Of ApiVersions: lists features whose lowest level is 0, too.
+constexpr std::int16_t kFeaturesVersion = 4;  // Of ApiVersions: lists features whose lowest level is 0, too.
 
 json::array replicas_of(const std::vector<wire::DescribeQuorumResponse::ReplicaState>& replicas,
                         const QuorumState& quorum, std::int64_t leader_end_offset) {
@@ -93,36 +91,17 @@ json::object log_dir_of(std::int32_t broker_id, const wire::DescribeLogDirsRespo
   return row;
 }
 
-// Also has the fenced brokers, if the version allows that.
-OperationResult<Received<wire::DescribeClusterResponse>> read_registered_brokers(ClusterConnection& cluster) {
-  const auto version = cluster.version_of(kAnyBroker, wire::ApiKey::DESCRIBE_CLUSTER);
-  if (!version) return version.error();
-  const wire::DescribeClusterRequest request{.include_fenced_brokers = *version >= kFencedBrokersVersion};
-  auto response = cluster.call<wire::DescribeClusterResponse>(kAnyBroker, request);
-  if (response && response->error_code != ErrorCode::NONE)
-    return refused(response->error_code, "the cluster", response->error_message);
-  return response;
-}
-
 }  // namespace
 
 JsonResult describe_cluster(ClusterConnection& cluster, const OperationResult<QuorumState>& quorum) {
-  const auto response = read_registered_brokers(cluster);
-  if (!response) return response.error();
-  json::array brokers;
-  for (const auto& broker : response->brokers) {
-    brokers.push_back(json::object{{"id", broker.broker_id},
-                                   {"host", json_text(broker.host)},
-                                   {"port", broker.port},
-                                   {"rack", json_text(broker.rack)},
-                                   {"is_fenced", broker.is_fenced}});
-  }
+  const JsonResult brokers = list_nodes(cluster, NodeKind::broker);
+  if (!brokers) return brokers.error();
   const auto features = describe_features(cluster);
   if (!features) return features.error();
   json::array warnings;
   if (!quorum) add_warnings(warnings, {quorum.error()});
-  return json::object{{"cluster_id", json_text(response->cluster_id)},
-                      {"brokers", sorted_by(std::move(brokers), {"id"})},
+  return json::object{{"cluster_id", brokers->at("cluster_id")},
+                      {"brokers", brokers->at("nodes")},
                       {"quorum", quorum ? quorum_json(*quorum) : json::value()},
                       {"features", *features},
                       {"warnings", std::move(warnings)}};
@@ -134,32 +113,34 @@ JsonResult describe_cluster(ClusterConnection& cluster) {
 }
 
 JsonResult describe_log_dirs(ClusterConnection& cluster) {
-  const auto registered = read_registered_brokers(cluster);
+  const JsonResult registered = list_nodes(cluster, NodeKind::broker);
   if (!registered) return registered.error();
   json::array dirs, unknown_brokers;
   std::vector<OperationError> errors;
-  for (const auto& broker : registered->brokers) {
-    const std::int32_t id = broker.broker_id;
+  for (const json::value& broker : registered->at("nodes").as_array()) {
+    const auto id = broker.at("id").to_number<std::int32_t>();
+    const bool is_fenced = broker.at("is_fenced").as_bool();
+    const std::string address =
+        format_address(broker.at("host").as_string(), broker.at("port").to_number<std::int32_t>());
     cluster.report_progress(fmt::format("Reading the log directories of broker {}", id));
-    const auto response =
-        broker.is_fenced
-            ? unreachable(fmt::format("Broker {} is down, so its log directories are unknown.", id))
-            : cluster.call<wire::DescribeLogDirsResponse>(format_address(broker.host, broker.port),
-                                                          wire::DescribeLogDirsRequest{.topics = std::nullopt});
+    const auto response = is_fenced
+                              ? unreachable(fmt::format("Broker {} is down, so its log directories are unknown.", id))
+                              : cluster.call<wire::DescribeLogDirsResponse>(
+                                    address, wire::DescribeLogDirsRequest{.topics = std::nullopt});
     if (response && response->error_code == ErrorCode::NONE) {
       for (const auto& dir : response->results) dirs.push_back(log_dir_of(id, dir));
       continue;
     }
     errors.push_back(response ? refused(response->error_code, fmt::format("the log directories of broker {}", id))
                               : response.error());
-    const BrokerFacts facts{.is_fenced = broker.is_fenced, .responds = response.has_value(), .knows_troubles = false};
+    const BrokerFacts facts{.is_fenced = is_fenced, .responds = response.has_value(), .knows_troubles = false};
     unknown_brokers.push_back(json::object{{"broker_id", id}, {"status", judge_broker(facts).to_json()}});
   }
   if (dirs.empty() && !errors.empty()) return errors.front();
   json::array warnings;
   add_warnings(warnings, errors);
   return json::object{{"log_dirs", sorted_by(std::move(dirs), {"broker_id", "path"})},
-                      {"unknown_brokers", sorted_by(std::move(unknown_brokers), {"broker_id"})},
+                      {"unknown_brokers", std::move(unknown_brokers)},
                       {"warnings", std::move(warnings)}};
 }
 
