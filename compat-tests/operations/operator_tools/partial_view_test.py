@@ -18,6 +18,7 @@ REFUSED, UNHEALTHY = 1, 4
 HIDDEN = "may be hidden from this user"
 Acl = tuple[str, ...]  # The user, the permission, the operation, the resource, and further options.
 CLUSTER: Acl = ("ops", "allow", "All", "cluster")
+NEEDS_YES = 2
 PREFIXED = ("--pattern-type", "prefixed")
 
 
@@ -57,6 +58,8 @@ class PartialView(unittest.TestCase):
                                     (("cluster", "wait"), REFUSED, ""), (("cluster", "remove-broker", "1"), REFUSED, "")):
             code, output = self.run_as_ops(*words)
             self.assertEqual((code, text in output, HIDDEN in output), (status, True, True), (words, output))
+        code, output = self.run_as_ops("config", "set", "--broker-defaults", "log.retention.ms=86400000")
+        self.assertEqual((code, HIDDEN in output), (NEEDS_YES, True), output)
 
     def expect_health(self) -> None:
         for words in ("cluster", "health"), ("cluster", "wait"):

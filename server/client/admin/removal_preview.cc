@@ -9,6 +9,7 @@
 #include "server/client/admin/replica_sizes.h"
 #include "server/client/admin/time_argument.h"
 #include "server/client/admin/topics.h"
+#include "server/client/admin/whole_view.h"
 #include "server/client/links/deletion_client.h"
 #include "server/config/files/config_text.h"
 #include "server/metadata/state/protections.h"
@@ -136,6 +137,13 @@ json::object removal_json(ClusterConnection& cluster, const Figure& count, const
   return removal;
 }
 
+json::object unknown_removal() {
+  constexpr const char* kText = "Some topics may be hidden from this user, and this may remove their records.";
+  json::object removal{{"can_be_undone", nullptr}, {"text", kText}};
+  Figure::exact_or_unknown(-1, kText).add_to(removal, "offset_count");
+  return removal;
+}
+
 // Only the operator sees its own protections of a tenant's topics.
 OperationResult<> check_unprotected(ClusterConnection& cluster, const std::string& topic) {
   const JsonResult listed = ask_about_deletions(cluster, "protected", {});
@@ -185,6 +193,7 @@ JsonResult preview_config_change(ClusterConnection& cluster, const ConfigResourc
   const auto is_changed = [&](std::string_view key) { return changes.contains(key_in(resource, key)); };
   if ((!is_topic && resource.type != ConfigResource::Type::broker) || std::ranges::none_of(kRetentionKeys, is_changed))
     return json::value();
+  if (!is_topic && !check_sees_all_topics(cluster)) return unknown_removal();
   const auto layout = read_layout(cluster, is_topic ? std::optional(std::vector{resource.name}) : std::nullopt);
   if (!layout) return layout.error();
   wire::DescribeConfigsRequest request{.include_synonyms = true};
