@@ -19,7 +19,7 @@ def open_browser() -> Browser:
 
 class InBrowser(unittest.TestCase):
     node: ConsoleNode
-    browser: Browser  # Of the module that runs.
+    browser: Browser  # open_browser() sets it for each test module.
     credentials = ""
 
     @classmethod

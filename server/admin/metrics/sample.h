@@ -108,7 +108,7 @@ struct BrokerSample {
   std::size_t share_session_partitions = 0;
   std::map<std::string, GroupSample> groups;               // That this broker coordinates.
   std::map<std::string, TopicRanges, std::less<>> ranges;  // For the topics of the groups, by name.
-  std::vector<SharePartitionSample> share_partitions;      // Whose state this broker stores.
+  std::vector<SharePartitionSample> share_partitions;      // This broker stores their state.
   operations::LagAges lag_ages;
   std::string prefix_in_lag_ages;  // That of the tenant, if the other members have the names that its clients use.
   bool lacks_groups = false;       // A tenant's scrape has reached its limit.

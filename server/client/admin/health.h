@@ -6,7 +6,7 @@
 
 namespace muir::server::operations {
 
-// What the controller, the metadata and the brokers say about a cluster.
+// The facts about a cluster from its quorum, its metadata and its brokers.
 struct HealthFacts {
   // Reads these topics, or all.
   static OperationResult<HealthFacts> read(ClusterConnection& cluster,

@@ -5,7 +5,7 @@
 #include "server/client/admin/configs.h"
 #include "server/client/status/figure.h"
 
-// What a change would do to records.  Each function returns REMOVAL, which is
+// These functions count the records that a change would remove.  Each returns
 // {"offset_count", "can_be_undone", "text"}
 // "can_be_undone" is null if that is not known.  The text has both, in sentences.
 namespace muir::server::operations {

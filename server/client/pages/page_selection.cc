@@ -51,9 +51,9 @@ class PartitionMerge {
   struct Lane {
     std::list<Stamp> stamps;  // The wanted records, in the order in which the page takes them.
     OffsetSpan unread;
-    std::int64_t size = 0;               // Of the given span.
+    std::int64_t size = 0;               // The number of offsets in the span at the start.
     std::int64_t window = kFirstWindow;  // The next read has so many offsets backwards, or wanted records forwards.
-    std::optional<Rank> reached;         // Of the last record that was read forwards.
+    std::optional<Rank> reached;         // The rank of the last record that was read forwards.
     RecordAmount read;
   };
 

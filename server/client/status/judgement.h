@@ -15,7 +15,7 @@ struct Judgement {
     error,  // Clients are rejected, or wait.
     warning,
     unknown,
-    info,  // Somebody may have intended it, such as a move or a stopped group.
+    info,  // The state may be intended, such as a move or a stopped group.
     ok,
   };
 

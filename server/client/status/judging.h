@@ -47,7 +47,7 @@ inline constexpr std::string_view kOfflineState = "offline", kBelowMinimumState 
 
 // The position of a group in one partition.
 struct ReadingFacts {
-  bool has_members = false;  // Of the group.
+  bool has_members = false;  // The group has members, also if none reads this partition.
   bool has_commit = true;
   Figure lag;
   Figure old_offsets;  // The part of the lag that is older than kBehindSeconds.
